@@ -1,7 +1,7 @@
 /** What an earlier version has started and written down is taken over while it runs. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -85,24 +85,20 @@ test('servers that copy each other without a certificate get one while they run,
     stdio: 'pipe',
   });
   const isWell = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
-  await eventually('a standby is there', isWell);
+  const noted = ['database', 'database-2', 'database-3'].map((id) => join(app.state.database, `${id}.identity`));
+  // There is a standby before the third server has its copy of the data.
+  await eventually('all servers have started', async () => noted.every(existsSync) && (await isWell()));
+  assert.ok(!noted.some(speaksEncrypted));
+  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
   for (const { pid, id, command } of app.processes())
     if (id === undefined && command.includes(released.program)) killNow(pid);
 
   const over = new AbortController();
-  const written = keepWriting(app, over.signal);
-  const speaksEncrypted = (id: string): boolean =>
-    (
-      JSON.parse(readFileSync(join(app.state.database, `${id}.identity`), 'utf8')) as {
-        isEncrypted?: boolean;
-      }
-    ).isEncrypted === true;
-  const servers = ['database', 'database-2', 'database-3'];
-  assert.ok(!servers.some(speaksEncrypted));
+  const written = keepWriting(url, AbortSignal.any([over.signal, t.signal]));
   await app.must('up', '--detach');
   await eventually(
     'all have the certificate',
-    async () => servers.every(speaksEncrypted) && (await isWell()),
+    async () => noted.every(speaksEncrypted) && (await isWell()),
   );
   over.abort();
   const acknowledged = await written;
@@ -118,9 +114,12 @@ test('servers that copy each other without a certificate get one while they run,
   await app.requireEnded();
 });
 
+function speaksEncrypted(identityFile: string): boolean {
+  return (JSON.parse(readFileSync(identityFile, 'utf8')) as { isEncrypted?: boolean }).isEncrypted === true;
+}
+
 /** One entry after the other, as a client without special rights. @returns those that were acknowledged */
-async function keepWriting(app: AppFolder, signal: AbortSignal): Promise<number[]> {
-  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
+async function keepWriting(url: string, signal: AbortSignal): Promise<number[]> {
   const acknowledged: number[] = [];
   for (let n = 1; !signal.aborted; n += 1)
     await write(url, n).then(
