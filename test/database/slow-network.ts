@@ -39,7 +39,9 @@ export class SlowNetwork implements Disposable {
 
 function pass(from: Socket, to: Socket, latency: number): void {
   from.setNoDelay(true);
-  from.on('data', (data) => setTimeout(() => to.writable && to.write(data), latency));
+  // Even the shortest timer would lose an answer after which the connection is closed.
+  if (latency === 0) from.pipe(to);
+  else from.on('data', (data) => setTimeout(() => to.writable && to.write(data), latency));
   from.on('error', () => undefined);
   from.on('close', () => to.destroy());
 }

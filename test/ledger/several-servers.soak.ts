@@ -1,11 +1,10 @@
 /** The ledger's promises on a database of several servers, while ledger, connections and servers are ended at any moment. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
-import { proxyConfig } from '../../src/database/replication/proxy-config.ts';
+import { writeProxyFiles } from '../../src/database/replication/proxy-files.ts';
 import { startTool } from '../../src/database/replication/tool.ts';
 import { ReplicatedDatabase } from '../database/replicated.ts';
 import { startGalera } from '../migration/galera.ts';
@@ -56,7 +55,7 @@ async function drillOwn(isGalera: boolean): Promise<number> {
   const [writePort, readPort] = [await freePort(), await freePort()];
   const end = new AbortController();
   const file = join(database.folder, 'proxy.cfg');
-  await writeFile(file, proxyConfig({ host: HOST, writePort, readPort, members: database.members }));
+  await writeProxyFiles(file, { host: HOST, writePort, readPort, members: database.members });
   const searchPath = `${process.env['PATH'] ?? ''}:/usr/sbin`;
   const haproxy = startTool(['haproxy', '-db', '-f', file], { searchPath, scratch: '' }, end.signal);
   await using cutting = await startCuttingProxy(writePort);

@@ -2,13 +2,13 @@
  * HAProxy beside a member, which leads whoever connects to the primary or to a replica, wherever they are. It serves as long as
  * the agent runs, also while the member's own server does not.
  */
-import { writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../app/failure.ts';
 import { RuntimeSocket } from '../../routing/runtime-socket.ts';
-import { BACKENDS, proxyConfig, type ProxySpec } from '../replication/proxy-config.ts';
+import { addressCommands, type ProxySpec } from '../replication/proxy-config.ts';
+import { writeProxyFiles } from '../replication/proxy-files.ts';
 import { startTool } from '../replication/tool.ts';
 
 /** How often it is looked whether a member has another address, and until HAProxy is started again; ms. */
@@ -29,7 +29,7 @@ export async function runMemberProxy(parts: MemberProxyParts, signal: AbortSigna
   const { folder, searchPath, log } = parts;
   const file = join(folder, 'proxy.cfg');
   const socket = join(folder, 'proxy.sock');
-  await writeFile(file, proxyConfig({ ...parts, socket }), { mode: 0o600 });
+  await writeProxyFiles(file, { ...parts, socket });
   while (!signal.aborted) {
     const over = new AbortController();
     const told = tellAddresses(parts, new RuntimeSocket(socket), AbortSignal.any([signal, over.signal]));
@@ -53,10 +53,7 @@ async function tellAddresses(
     for (const { id, port } of members) {
       const host = addressOf(id);
       if (host === undefined || isIP(host) === 0 || host === known.get(id)) continue;
-      const commands = BACKENDS.flatMap((backend) => [
-        `set server ${backend}/${id} addr ${host} port ${port}`,
-        `set server ${backend}/${id} state ready`,
-      ]);
+      const commands = addressCommands({ id, host, port });
       // It may not listen yet.
       const isTold = await socket.ask(commands.join('; '), signal).then(
         () => true,

@@ -19,13 +19,14 @@ export interface ProxySpec {
 const MOST_BEHIND = 10;
 
 /** The backends, each with all servers. */
-export const BACKENDS = ['primary', 'replicas'] as const;
+const BACKENDS = ['primary', 'replicas'] as const;
 
 /**
  * An agent that does not answer for a second is none: less than the time after which another member may take over.
  * As long as no replica can be read from, reads go to the primary.
+ * @param statesFile has what `firstStates` says
  */
-export function proxyConfig(spec: ProxySpec): string {
+export function proxyConfig(spec: ProxySpec, statesFile: string): string {
   const { host, writePort, readPort, members, socket } = spec;
   const isTold = socket !== undefined;
   const servers = members.map(
@@ -37,8 +38,11 @@ export function proxyConfig(spec: ProxySpec): string {
   return [
     'global',
     '  fd-hard-limit 50000',
+    '  max-spread-checks 1',
+    `  server-state-file ${quoted(statesFile)}`,
     ...(isTold ? [`  stats socket ${quoted(socket)} mode 600 level admin`] : []),
     'defaults',
+    '  load-server-state-from-file global',
     '  mode tcp',
     '  option redispatch 1',
     '  option clitcpka',
@@ -67,6 +71,26 @@ export function proxyConfig(spec: ProxySpec): string {
     ...servers,
     '',
   ].join('\n');
+}
+
+/**
+ * HAProxy takes a server for well until its first check, so it would take each for the primary. This calls them down, in the form of
+ * `show servers state` (management guide, 9.3).
+ */
+export function firstStates({ members, socket }: ProxySpec): string {
+  const lines = BACKENDS.flatMap((backend) =>
+    members.map(({ id, port }) => `0 ${backend} 0 ${id} - 0 0 1 1 0 8 2 0 6 0 0 0 - ${port} -`),
+  );
+  return ['1', ...(socket === undefined ? lines : []), ''].join('\n');
+}
+
+/** Gives a server its address. HAProxy takes one that is enabled for well, too: it gets nobody until it has been called down. */
+export function addressCommands({ id, host, port }: MemberAddress): string[] {
+  return BACKENDS.flatMap((backend) =>
+    ['state drain', `addr ${host} port ${port}`, 'health down', 'state ready'].map(
+      (change) => `set server ${backend}/${id} ${change}`,
+    ),
+  );
 }
 
 /** Agents answer nobody who names no host. */

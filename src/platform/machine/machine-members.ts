@@ -4,7 +4,6 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
@@ -15,7 +14,7 @@ import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
-import { proxyConfig } from '../../database/replication/proxy-config.ts';
+import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { serverPaths } from '../../database/single-server.ts';
@@ -259,7 +258,7 @@ export class MachineMembers {
   async #startProxy(prepared: PreparedMembers): Promise<void> {
     const { table, state, searchPath } = this.#parts;
     const file = join(state.database, 'proxy.cfg');
-    await writeFile(file, proxyConfig({ ...prepared, host: HOST }), { mode: 0o600 });
+    await writeProxyFiles(file, { ...prepared, host: HOST });
     await table.start(
       {
         id: DATABASE_PROXY,

@@ -1,0 +1,77 @@
+/** The proxy of a database has just started, and no agent has answered it yet. HAProxy is real; each server only says its name. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer as createAgent } from 'node:http';
+import { connect, createServer, type AddressInfo, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { test, type TestContext } from 'node:test';
+import { addressCommands, type ProxySpec } from '../../src/database/replication/proxy-config.ts';
+import { writeProxyFiles } from '../../src/database/replication/proxy-files.ts';
+import { startTool } from '../../src/database/replication/tool.ts';
+import { RuntimeSocket } from '../../src/routing/runtime-socket.ts';
+import { eventually, freePort, haproxyBinary, HOST } from '../support/haproxy.ts';
+
+const PRIMARY = 'db-2';
+const NOBODY = '';
+
+for (const [where, isTold] of [
+  ['on a machine', false],
+  ['in a pod', true],
+] as const) {
+  test(`${where} the address for writes leads nowhere until an agent has said that it is the primary`, async (t) => {
+    const { reached, letAgentsAnswer } = await startProxy(t, { isTold, callsDown: true });
+    assert.equal(await reached(), NOBODY);
+    letAgentsAnswer();
+    await eventually('the primary is reached', async () => (await reached()) === PRIMARY);
+    assert.deepEqual([await reached(), await reached()], [PRIMARY, PRIMARY]);
+  });
+
+  test(`${where} a proxy that does not call its servers down is caught leading to a replica`, async (t) => {
+    const { reached } = await startProxy(t, { isTold, callsDown: false });
+    assert.ok([await reached(), await reached()].includes('db-1'));
+  });
+}
+
+interface StartedProxy {
+  /** Who answers a new connection at the address for writes. */
+  readonly reached: () => Promise<string | undefined>;
+  readonly letAgentsAnswer: () => void;
+}
+
+async function startProxy(
+  t: TestContext,
+  { isTold, callsDown }: { readonly isTold: boolean; readonly callsDown: boolean },
+): Promise<StartedProxy> {
+  const scratch = await mkdtemp(join(tmpdir(), 'holdfast-proxy-'));
+  t.after(() => rm(scratch, { recursive: true }));
+  const [file, socket] = [join(scratch, 'proxy.cfg'), join(scratch, 'proxy.sock')];
+  const answers = Promise.withResolvers<void>();
+  const members = await Promise.all(['db-1', PRIMARY].map((id) => startMember(t, id, answers.promise)));
+  const [writePort, readPort] = [await freePort(), await freePort()];
+  await writeProxyFiles(file, { host: HOST, writePort, readPort, members, ...(isTold ? { socket } : {}) });
+  // The first checks last for as long as the test wants, however busy the machine is.
+  const config = (await readFile(file, 'utf8')).replaceAll(/(timeout check|timeout connect) 1s/g, '$1 10m');
+  await writeFile(file, callsDown ? config : config.replace('from-file global', 'from-file none'));
+  startTool([await haproxyBinary(), '-db', '-f', file], { searchPath: '', scratch }, t.signal);
+  const reached = (): Promise<string | undefined> => text(connect(writePort, HOST)).catch(() => undefined);
+  await eventually('the proxy listens', async () => (await reached()) !== undefined);
+  const commands = members.flatMap(addressCommands).filter((one) => callsDown || !one.endsWith('health down'));
+  if (isTold) await new RuntimeSocket(socket).ask(commands.join('; '));
+  return { reached, letAgentsAnswer: answers.resolve };
+}
+
+async function startMember(t: TestContext, id: string, answers: Promise<void>): Promise<ProxySpec['members'][number]> {
+  const portOf = async (server: Server): Promise<number> => {
+    t.after(() => server.close());
+    await once(server.listen(0, HOST), 'listening');
+    return (server.address() as AddressInfo).port;
+  };
+  const server = createServer((client) => client.on('error', () => undefined).end(id));
+  const agent = createAgent((_, response) => {
+    void answers.then(() => response.writeHead(id === PRIMARY ? 200 : 503).end());
+  });
+  return { id, host: HOST, port: await portOf(server), agentPort: await portOf(agent) };
+}
