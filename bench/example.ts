@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url';
 import type { Status } from '../src/controller/status.ts';
 import { controlSocket, stateFolder } from '../src/platform/machine/state-folder.ts';
 import { eventually } from './condition.ts';
-import { freePort } from './free-port.ts';
+import { freePort } from '../test/support/free-port.ts';
 import { findProcesses } from './process-cost.ts';
 
 const HOST = '127.0.0.1';

@@ -13,7 +13,7 @@ import { steadyTable } from '../src/routing/tables/steady.ts';
 import type { Bench } from './bench.ts';
 import { closedLoad } from './closed-load.ts';
 import { eventually } from './condition.ts';
-import { freePort } from './free-port.ts';
+import { freePort } from '../test/support/free-port.ts';
 import { Haproxy, routerSockets, runtimeSocket } from './haproxy.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import {

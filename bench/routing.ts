@@ -14,7 +14,7 @@ import { alike, type Member } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';
 import type { Bench } from './bench.ts';
 import { closedLoad } from './closed-load.ts';
-import { freePort } from './free-port.ts';
+import { freePort } from '../test/support/free-port.ts';
 import { Haproxy, routerSockets, runtimeSocket } from './haproxy.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 import { answeringConfig, BODY, HOST, USER_HEADER } from './router-layout.ts';

@@ -10,7 +10,8 @@ import { connectionOptions, connectionUrl } from '../../src/database/connection-
 import { followTables } from '../../src/database/follow-tables.ts';
 import { accountsDigest, type AccountFiles } from '../../src/database/agent/account-files.ts';
 import { agentStateSchema, type AgentState } from '../../src/database/agent/agent-state.ts';
-import { databaseAnswers, freePort } from '../support/mariadb.ts';
+import { freePort } from '../support/free-port.ts';
+import { databaseAnswers } from '../support/mariadb.ts';
 import { startVerb, until, type Verb } from './verb.ts';
 
 const never = new AbortController().signal;

@@ -12,7 +12,8 @@ import { addressCommands, type ProxySpec } from '../../src/database/replication/
 import { writeProxyFiles } from '../../src/database/replication/proxy-files.ts';
 import { startTool } from '../../src/database/replication/tool.ts';
 import { RuntimeSocket } from '../../src/routing/runtime-socket.ts';
-import { eventually, freePort, haproxyBinary, HOST } from '../support/haproxy.ts';
+import { freePort } from '../support/free-port.ts';
+import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 
 const PRIMARY = 'db-2';
 const NOBODY = '';
@@ -58,12 +59,18 @@ async function startProxy(
   startTool([await haproxyBinary(), '-db', '-f', file], { searchPath: '', scratch }, t.signal);
   const reached = (): Promise<string | undefined> => text(connect(writePort, HOST)).catch(() => undefined);
   await eventually('the proxy listens', async () => (await reached()) !== undefined);
-  const commands = members.flatMap(addressCommands).filter((one) => callsDown || !one.endsWith('health down'));
+  const commands = members
+    .flatMap(addressCommands)
+    .filter((one) => callsDown || !one.endsWith('health down'));
   if (isTold) await new RuntimeSocket(socket).ask(commands.join('; '));
   return { reached, letAgentsAnswer: answers.resolve };
 }
 
-async function startMember(t: TestContext, id: string, answers: Promise<void>): Promise<ProxySpec['members'][number]> {
+async function startMember(
+  t: TestContext,
+  id: string,
+  answers: Promise<void>,
+): Promise<ProxySpec['members'][number]> {
   const portOf = async (server: Server): Promise<number> => {
     t.after(() => server.close());
     await once(server.listen(0, HOST), 'listening');

@@ -13,12 +13,14 @@ import type { Lease } from '../../src/database/replication/lease.ts';
 import type { MemberState } from '../../src/database/replication/member-parts.ts';
 import { isAlive, type ProcessIdentity } from '../../src/platform/process-identity.ts';
 import { keepLog } from '../support/kept-logs.ts';
-import { freePort } from '../support/mariadb.ts';
+import { freePort } from '../support/free-port.ts';
 import { startVerb, until, type Verb } from './verb.ts';
 
 /** How the agents differ from the usual. */
 export interface Differences {
   readonly env?: Readonly<Record<string, string>>;
+  /** The same, for one member. */
+  readonly envOf?: (id: string) => Readonly<Record<string, string>>;
   /** A module that each loads first. */
   readonly variant?: string;
   /** At which port others reach a member's server, if not at its own. */
@@ -120,9 +122,10 @@ export class ReplicatedDatabase {
    */
   start(id: string, { alone = false, accounts = join(this.folder, 'accounts') } = {}): void {
     const member = this.#member(id);
-    const { env, variant } = this.#differences;
+    const { env, envOf, variant } = this.#differences;
     const settings = {
       ...env,
+      ...envOf?.(id),
       HOLDFAST_DATABASE_NAME: 'app',
       HOLDFAST_DATABASE_MEMORY: String(32 * 1_048_576),
       HOLDFAST_ACCOUNTS_FOLDER: accounts,

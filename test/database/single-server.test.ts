@@ -10,13 +10,8 @@ import { OperationError } from '../../src/app/failure.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { initialiseDataFolder } from '../../src/database/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
-import {
-  databaseAnswers,
-  freePort,
-  startMariadb,
-  testAccounts,
-  type TestServer,
-} from '../support/mariadb.ts';
+import { freePort } from '../support/free-port.ts';
+import { databaseAnswers, startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 
 const searchPath = process.env['PATH'] ?? '';
 const never = new AbortController().signal;

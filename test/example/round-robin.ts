@@ -4,7 +4,8 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { eventually, freePort, haproxyBinary, HOST } from '../support/haproxy.ts';
+import { freePort } from '../support/free-port.ts';
+import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 
 export interface RoundRobin extends AsyncDisposable {
   readonly url: string;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { Ledger } from '../../src/ledger/client/ledger.ts';
 import { eventually } from '../support/haproxy.ts';
 import { keepLog } from '../support/kept-logs.ts';
-import { freePort } from '../support/mariadb.ts';
+import { freePort } from '../support/free-port.ts';
 import { program } from '../support/programs.ts';
 
 const TOKEN = 'a token of this test alone';

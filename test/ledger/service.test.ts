@@ -13,7 +13,8 @@ import { isConsistent, isIncluded } from '../../src/ledger/merkle/check-proof.ts
 import { entryTable, headTable, itemTable, sequencerTable } from '../../src/ledger/table-names.ts';
 import { TOKEN_HEADER } from '../../src/ledger/service/forward.ts';
 import { eventually } from '../support/haproxy.ts';
-import { freePort, startMariadb, type TestServer } from '../support/mariadb.ts';
+import { freePort } from '../support/free-port.ts';
+import { startMariadb, type TestServer } from '../support/mariadb.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
 describe('the ledger', () => {

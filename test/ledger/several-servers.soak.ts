@@ -9,7 +9,8 @@ import { startTool } from '../../src/database/replication/tool.ts';
 import { ReplicatedDatabase } from '../database/replicated.ts';
 import { startGalera } from '../migration/galera.ts';
 import { startCuttingProxy } from '../migration/cutting-proxy.ts';
-import { eventually, freePort, HOST } from '../support/haproxy.ts';
+import { freePort } from '../support/free-port.ts';
+import { eventually, HOST } from '../support/haproxy.ts';
 import { runDrill, type Drill } from './drill.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 

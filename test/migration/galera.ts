@@ -12,7 +12,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
 import { requireProgram } from '../../src/platform/programs.ts';
-import { freePort, startMariadb, testAccounts } from '../support/mariadb.ts';
+import { freePort } from '../support/free-port.ts';
+import { startMariadb, testAccounts } from '../support/mariadb.ts';
 
 export interface GaleraCluster extends AsyncDisposable {
   /** URLs of the application's database for the migrator, one for each node. */

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { replicaUrls } from '../../src/cli/migrate-database.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
-import { freePort, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { freePort } from '../support/free-port.ts';
+import { testAccounts, type TestServer } from '../support/mariadb.ts';
 import { startReplicated, type ReplicatedServers } from '../support/replicated-mariadb.ts';
 import { setOf, withDatabase } from './support.ts';
 

@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { pinKey } from '../../src/routing/haproxy-backend.ts';
 import { slotOf, SLOTS } from '../../src/protocol/slot.ts';
-import { eventually, freePort, haproxyBinary, HOST } from '../support/haproxy.ts';
+import { freePort } from '../support/free-port.ts';
+import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 import { ask, asHeader } from './load.ts';
 
 const resources = new AsyncDisposableStack();

@@ -16,7 +16,8 @@ import * as fc from 'fast-check';
 import type { UserKey } from '../../src/app/model.ts';
 import { slotOf, SLOTS } from '../../src/protocol/slot.ts';
 import { keyLines, userKeyOf } from '../../src/protocol/user-key.ts';
-import { eventually, freePort, haproxyBinary, HOST } from '../support/haproxy.ts';
+import { freePort } from '../support/free-port.ts';
+import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 import { ask, type Answer } from './load.ts';
 
 const REQUESTS = Number(process.env['HOLDFAST_KEYS'] ?? 600);

@@ -12,7 +12,8 @@ import type { TlsSpec } from '../../src/routing/router-spec.ts';
 import { CERTIFICATE_FILE } from '../../src/routing/router-tls.ts';
 import { CommandRefused } from '../../src/routing/runtime-socket.ts';
 import { HOST_NAME, makeCertificate, shownCertificate } from '../support/certificates.ts';
-import { eventually, freePort, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
+import { freePort } from '../support/free-port.ts';
+import { eventually, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 import { Http2Client, Http2Load } from '../support/http2-load.ts';
 
 let resources = new AsyncDisposableStack();

@@ -22,6 +22,7 @@ import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from '../../src/routing/wait-fo
 import { PINS_SCRIPT, PINS_SCRIPT_FILE } from '../../src/routing/wait-for-pins.ts';
 import { keepLog } from './kept-logs.ts';
 import { Looks } from './looks.ts';
+import { freePort } from './free-port.ts';
 
 export const HOST = '127.0.0.1';
 /** Long enough for a machine that does twenty other things. */
@@ -51,15 +52,6 @@ export async function eventually(what: string, isSo: () => Promise<boolean> | bo
     if (giveUp.aborted) throw new Error(`not so in ${CONDITION_TIMEOUT_MS} ms: ${what}`);
     await looks.next();
   }
-}
-
-/** A port that was free a moment ago. */
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, HOST);
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }
 
 /** One instance: answers with its own name, counts what each user has asked of it, as sessions would. */

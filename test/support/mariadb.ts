@@ -7,7 +7,6 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { cp, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { constants, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -18,6 +17,7 @@ import { probeDatabase } from '../../src/database/probe.ts';
 import { requireProgram } from '../../src/platform/programs.ts';
 import { singleServer, type SingleServer } from '../../src/database/single-server.ts';
 import { keepLog } from './kept-logs.ts';
+import { freePort } from './free-port.ts';
 
 export interface TestServer {
   /** The server's own folder. */
@@ -187,18 +187,3 @@ const fast = [
   '--innodb-log-file-size=16M',
   '--innodb-buffer-pool-dump-at-shutdown=OFF',
 ];
-
-/** A port that was free a moment ago. */
-export async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(0, '127.0.0.1', resolve);
-  });
-  const address = server.address();
-  await new Promise((resolve) => {
-    server.close(resolve);
-  });
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  return address.port;
-}

@@ -3,8 +3,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { writeProxyFiles } from '../../../src/database/replication/proxy-files.ts';
-import { freePort, haproxyBinary, HOST } from '../../support/haproxy.ts';
+import { freePort } from '../../support/free-port.ts';
+import { haproxyBinary, HOST } from '../../support/haproxy.ts';
+import { keepLog } from '../../support/kept-logs.ts';
 import { SlowNetwork } from '../slow-network.ts';
 import type { ReplicatedDatabase } from '../replicated.ts';
 
@@ -34,12 +37,14 @@ export class WriteAddress implements AsyncDisposable {
     await writeProxyFiles(file, { host: HOST, writePort, readPort, members: await Promise.all(seen) });
     const config = await readFile(file, 'utf8');
     await writeFile(file, config.replace(' inter 200ms ', ` inter ${interval} `));
-    const haproxy = spawn(await haproxyBinary(), ['-db', '-q', '-f', file], { stdio: 'ignore' });
+    const haproxy = spawn(await haproxyBinary(), ['-db', '-f', file], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
+    const said = text(haproxy.stderr);
     await once(haproxy, 'spawn');
-    const ended = once(haproxy, 'exit');
     return new WriteAddress(database.urlAt(writePort), async () => {
       haproxy.kill('SIGKILL');
-      await ended;
+      keepLog(`the proxy at ${from}`, await said);
       network[Symbol.dispose]();
     });
   }
