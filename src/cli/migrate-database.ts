@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OperationError, UserError } from '../app/failure.ts';
 import { separateUrls } from '../database/connection-url.ts';
-import { MigrationFailure } from '../migration/migration-failure.ts';
+import { needsPerson } from '../migration/migration-failure.ts';
 import type { ShadowSettings } from '../migration/shadow/performed-rehearsal.ts';
 import type { MigrationSet } from '../migration/migration-set.ts';
 import { readMigrations } from '../migration/source.ts';
@@ -50,9 +50,7 @@ export async function endingClearly(context: VerbContext, work: () => Promise<nu
   } catch (error) {
     if (context.interrupted.aborted)
       throw new OperationError('ended by a signal; another try goes on from here');
-    if (error instanceof MigrationFailure && error.mayPass) throw error;
-    if (error instanceof MigrationFailure || error instanceof UserError)
-      throw new UserError(shortened(error.message), { cause: error });
+    if (needsPerson(error)) throw new UserError(shortened(error.message), { cause: error });
     throw error;
   }
 }

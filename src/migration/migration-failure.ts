@@ -1,6 +1,6 @@
 /** Why a run of migrations stopped, with the place in the file. */
 
-import { OperationError, UserError } from '../app/failure.ts';
+import { messageOf, OperationError, UserError } from '../app/failure.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { leadingWords } from './allowed-statement.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
@@ -30,6 +30,7 @@ export class MigrationRefused extends WrongMigrations {
 
 /** Lock wait timeout, deadlock, server shutdown, statement interrupted, connection killed, too many connections, a node without its cluster. */
 const passing = new Set([1205, 1213, 1053, 1317, 1927, 1040, 1047]);
+const forbiddenByOption = 1290;
 
 /** The server refused a statement. The statements before it are applied, the journal knows. */
 export class MigrationFailure extends OperationError {
@@ -51,8 +52,18 @@ export class MigrationFailure extends OperationError {
     this.line = statement.line;
     this.statement = text;
     this.reason = reason;
-    this.mayPass = passing.has(errorNumber(options?.cause) ?? 0);
+    this.mayPass = passing.has(errorNumber(options?.cause) ?? 0) || isReadOnly(options?.cause);
   }
+}
+
+/** As a primary is that hands over. Other options of a server that forbid a statement have the same number. */
+function isReadOnly(error: unknown): boolean {
+  return errorNumber(error) === forbiddenByOption && messageOf(error).includes('--read-only');
+}
+
+/** Whether another run would end in the same way, so that a person has to change something. */
+export function needsPerson(error: unknown): error is UserError | MigrationFailure {
+  return error instanceof UserError || (error instanceof MigrationFailure && !error.mayPass);
 }
 
 const longestShown = 200;

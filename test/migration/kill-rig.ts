@@ -68,12 +68,13 @@ async function reach(output: Readable, { isCounted, lines }: Moment): Promise<vo
   }
 }
 
-/** All it may say is that it has lost its server. */
+/** All it may say is that it has lost its server, or that this takes no writes any more. */
 function requireExplained({ exitCode, signalCode }: ChildProcess, complaint: string): void {
   if (exitCode === 0 || signalCode === 'SIGKILL') return;
+  assert.doesNotMatch(complaint, /a person is needed/);
   assert.match(
     complaint,
-    /OperationError: (the connection was lost at|the database .* can't be reached|the migrations of app were stopped: )/,
+    /OperationError: (the connection was lost at|the database .* can't be reached|the migrations of app were stopped: )|--read-only option/,
   );
 }
 

@@ -3,6 +3,7 @@
  * Arguments: the migrations; where shadows are made; where what they tell is kept, or nothing.
  */
 
+import { needsPerson } from '../../src/migration/migration-failure.ts';
 import { runMigrations } from '../../src/migration/run.ts';
 import { readMigrations } from '../../src/migration/source.ts';
 
@@ -23,4 +24,7 @@ await runMigrations({
   progress: (event) => {
     process.stdout.write(`${JSON.stringify(event)}\n`);
   },
+}).catch((error: unknown) => {
+  if (needsPerson(error)) process.stderr.write('a person is needed\n');
+  throw error;
 });

@@ -1,6 +1,6 @@
 /** Runs the migrator in this process, in the background, and remembers how far it is. */
 import { UserError } from '../../app/failure.ts';
-import { MigrationFailure } from '../../migration/migration-failure.ts';
+import { needsPerson } from '../../migration/migration-failure.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
 import {
@@ -176,8 +176,7 @@ export class MachineMigrations {
       return await work(this.#end.signal);
     } catch (error) {
       const problem = error instanceof Error ? error.message : String(error);
-      const isHeld = error instanceof UserError || error instanceof MigrationFailure;
-      return isHeld
+      return needsPerson(error)
         ? { state: 'held', problem }
         : { state: 'retry', problem, retryAt: Date.now() + RETRY_AFTER };
     }

@@ -1,0 +1,93 @@
+/**
+ * The server that takes writes changes at random moments of a migration, which comes by the address for writes. The runs after it end by
+ * themselves, and each server has every statement exactly once. HOLDFAST_MIGRATION_FAILOVERS says how often, of each kind.
+ */
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { createConnection } from 'mysql2/promise';
+import { connectionOptions } from '../../src/database/connection-url.ts';
+import { runMigrations } from '../../src/migration/run.ts';
+import { readMigrations } from '../../src/migration/source.ts';
+import { mixedFiles, requireMixedOnce } from '../migration/counting-set.ts';
+import { countOf, seeded } from '../migration/counts.ts';
+import { endRun, endRuns, folderOf, remove } from '../migration/kill-rig.ts';
+import { WriteAddress } from './clients/write-address.ts';
+import { ReplicatedDatabase } from './replicated.ts';
+import { until } from './verb.ts';
+
+const TIMES = countOf('MIGRATION_FAILOVERS', 10);
+const MIGRATOR = 'holdfast-migrator';
+
+for (const [topology, differences] of [
+  ['replication', {}],
+  ['galera', { isGalera: true }],
+] as const)
+  for (const how of ['is killed', 'hands over'] as const)
+    test(`with ${topology} every statement is applied once although the primary ${how} (${TIMES} times)`, async (t) => {
+      const random = seeded();
+      await using database = await ReplicatedDatabase.create(3, differences);
+      for (const { id } of database.members) database.start(id);
+      await using address = await WriteAddress.open(database, { from: '127.0.0.2' });
+      await database.complete();
+      const url = database.urlAt(Number(new URL(address.url).port), MIGRATOR);
+      const [folder, shadows] = [await folderOf(mixedFiles), join(database.folder, 'shadows')];
+      t.after(() => remove([folder]));
+      await mkdir(shadows);
+      const site = {
+        url,
+        args: [folder, shadows, join(shadows, 'cache')],
+        killServer: () => changePrimary(database, how),
+        startServer: () => database.complete().then(() => succeeds(() => rowsAt(url, 'SELECT 1'))),
+        cut: () => undefined,
+      };
+      await endRuns({
+        name: `the primary ${how}`,
+        times: TIMES,
+        begin: () => succeeds(() => rowsAt(url, 'CREATE OR REPLACE DATABASE app')),
+        endRun: () =>
+          endRun(site, 'the server', {
+            isCounted: (line) => !line.includes('"waiting"'),
+            lines: 1 + Math.floor(random() * 12),
+            laterMs: random() * 30,
+          }),
+        finish: async () => {
+          await runMigrations({
+            url,
+            set: await readMigrations(folder),
+            signal: t.signal,
+            progress: () => undefined,
+          });
+          for (const { id } of database.members)
+            await succeeds(() => requireMixedOnce((sql) => rowsAt(database.url(id, MIGRATOR), sql)));
+        },
+      });
+    });
+
+async function changePrimary(database: ReplicatedDatabase, how: 'is killed' | 'hands over'): Promise<void> {
+  const { epoch, primary, standby } = await database.healthy();
+  if (how === 'is killed') database.killServer(primary ?? '');
+  else await database.want(standby?.id ?? '');
+  await database.changed(epoch);
+}
+
+async function rowsAt(url: string, sql: string): Promise<unknown[][]> {
+  await using connection = await createConnection(connectionOptions(url));
+  const [rows] = await connection.query({ sql, rowsAsArray: true });
+  return rows as unknown[][];
+}
+
+/** Replicas and the proxy follow a little later. */
+async function succeeds(work: () => Promise<unknown>): Promise<void> {
+  let problem: unknown;
+  await until(
+    () => String(problem),
+    async () => {
+      problem = await work().then(
+        () => undefined,
+        (error: unknown) => error,
+      );
+      return problem === undefined;
+    },
+  );
+}
