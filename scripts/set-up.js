@@ -21,6 +21,7 @@ const TESTING = {
   setpriv: 'util-linux',
   ip: 'iproute2',
   strace: 'strace',
+  faketime: 'faketime',
 };
 /** What fetches and unpacks a second MariaDB for the tests. */
 const FETCHING = { mvn: 'maven', unzip: 'unzip' };

@@ -14,7 +14,7 @@ import { inLanes } from './lanes.ts';
 import { summary, type Outcome } from './outcome.ts';
 import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
-import { secondMariadb } from '../support/second-mariadb.ts';
+import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
 import { isTestFile, matching, needOf, needOfAll } from './test-files.ts';
 
 const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
@@ -73,13 +73,15 @@ async function runTheOthers(): Promise<void> {
   const need = needOfAll(files);
   if (need === 'packages') return;
   // Where the tests themselves run there is no network.
-  const isOnTwo = files.some((file) => file.endsWith('second-series.test.ts'));
+  const isOnNewer = files.some((file) => file.endsWith('newer-series.soak.ts'));
+  const isOnTwo = isOnNewer || files.some((file) => file.endsWith('second-series.test.ts'));
   installPrograms(true, isOnTwo);
   if (need !== 'programs') run(join(root, 'test', 'cluster', 'prepare'), []);
   const [compiled, data] = await Promise.all([
     compile(root),
     makeServerData(root, stop.signal),
     isOnTwo && secondMariadb(),
+    isOnNewer && newerMariadb(),
   ]);
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));

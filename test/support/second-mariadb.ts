@@ -28,10 +28,22 @@ const unpackTimeoutMs = 120_000;
 
 /** @returns the folders of its programs, to be put before those of PATH */
 export async function secondMariadb(): Promise<string[]> {
-  const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
-  const place = join(cache, 'holdfast', `mariadb-${version}`);
+  const place = cached(`mariadb-${version}`);
   if (!(await exists(place))) await fetchTo(place);
   return programFolders.map((folder) => join(place, folder));
+}
+
+/** That of Debian 13, which is 11.8: a folder with the server, and one with the programs that copy and replay its data. */
+export async function newerMariadb(): Promise<{ readonly server: string; readonly tools: string }> {
+  const place = cached('mariadb-debian-13');
+  await promisify(execFile)(join(import.meta.dirname, 'fetch-newer-mariadb'), [place], {
+    timeout: fetchTimeoutMs,
+  });
+  return { server: join(place, 'server'), tools: join(place, 'tools') };
+}
+
+function cached(name: string): string {
+  return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'holdfast', name);
 }
 
 /** It is made beside its place and moved there when it is whole. */

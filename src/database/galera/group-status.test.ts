@@ -15,7 +15,7 @@ const WELL = {
   wsrep_local_bf_aborts: '0',
 };
 
-const status = (values: Partial<typeof WELL> = {}): GroupStatus =>
+const status = (values: Readonly<Record<string, string>> = {}): GroupStatus =>
   groupStatus(new Map(Object.entries({ ...WELL, ...values })));
 
 test('only a server that is in step with the majority is synced', () => {
@@ -36,4 +36,9 @@ test('a lost majority, collisions and a slow server are told apart', () => {
   assert.equal(trouble(status(), slow(3), 1_000), undefined, 'short pauses are usual');
   const later = status({ wsrep_local_cert_failures: '4' });
   assert.equal(trouble(later, later, 1_000), undefined, 'what was is over');
+});
+
+test('a server that does not tell the position of its data has that of its last commit', () => {
+  assert.equal(status({ wsrep_se_checkpoint: `${WELL.wsrep_cluster_state_uuid}:16` }).kept?.seqno, 16);
+  assert.equal(status().kept?.seqno, 17);
 });

@@ -29,13 +29,15 @@ export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
   const isConnected = text('cluster_status') === 'Primary';
   const isPart = isConnected && text('ready') === 'ON';
   const state = text('local_state_comment');
+  const position = parsePosition(`${text('cluster_state_uuid')}:${text('last_committed')}`);
   return {
     isConnected,
     isPart,
     isSynced: isPart && state === 'Synced',
     isDonor: isPart && /^(?:Donor|Joined)/.test(state),
-    position: parsePosition(`${text('cluster_state_uuid')}:${text('last_committed')}`),
-    kept: parsePosition(text('se_checkpoint')),
+    position,
+    // Earlier releases, such as 11.4.5, don't tell. Without any position the cluster would begin anew after a crash, with any data.
+    kept: values.has('wsrep_se_checkpoint') ? parsePosition(text('se_checkpoint')) : position,
     keptFrom: Number(text('local_cached_downto')),
     pauses: Number(text('flow_control_sent')),
     pausedFor: Number(text('flow_control_paused_ns')) / 1_000_000,

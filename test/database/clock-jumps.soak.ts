@@ -1,0 +1,103 @@
+/** The time of day jumps at some members, for agent and server alike, as when somebody sets a machine's clock. libfaketime does that. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { connectionOptions } from '../../src/database/connection-url.ts';
+import { requireProgram } from '../../src/platform/programs.ts';
+import type { ReplicatedDatabase } from './replicated.ts';
+import { keepsWrites } from './under-writes.ts';
+import { until } from './verb.ts';
+
+/** In s; the month is longer than servers keep their logs of writes. */
+const HOUR = 3_600;
+const MONTH = 30 * 24 * HOUR;
+/** Longer than the right to take writes holds without a renewal; ms. */
+const LONG = 4_000;
+
+class Clocks implements Disposable {
+  readonly #folder = mkdtempSync(join(tmpdir(), 'holdfast-clocks-'));
+  readonly #library = execFileSync('faketime', ['-m', '-f', '+0', 'printenv', 'LD_PRELOAD'], {
+    encoding: 'utf8',
+  }).trim();
+
+  /** Of a member's agent. That gives its server nothing but PATH, so a script there stands for the server. */
+  envOf(id: string): Record<string, string> {
+    const { PATH = '' } = process.env;
+    const own = join(this.#folder, id);
+    mkdirSync(own, { recursive: true });
+    this.#write(id, 0);
+    const faked = {
+      LD_PRELOAD: this.#library,
+      FAKETIME_TIMESTAMP_FILE: join(own, 'offset'),
+      FAKETIME_CACHE_DURATION: '1',
+      FAKETIME_DONT_FAKE_MONOTONIC: '1',
+      FAKETIME_FORCE_MONOTONIC_FIX: '0',
+    };
+    const variables = Object.entries(faked).map(([name, value]) => `${name}='${value}'`);
+    const script = `#!/bin/sh\n${variables.join(' ')} exec '${requireProgram('mariadbd', PATH)}' "$@"\n`;
+    writeFileSync(join(own, 'mariadbd'), script, { mode: 0o755 });
+    return { ...faked, PATH: `${own}:${PATH}` };
+  }
+
+  /** Resolves when the member's server shows a time that is so many seconds ahead. */
+  async set(database: ReplicatedDatabase, id: string, offset: number): Promise<void> {
+    this.#write(id, offset);
+    await using server = await createConnection(connectionOptions(database.url(id)));
+    await until(
+      () => `the clock of ${id} has jumped`,
+      async () => {
+        const [[row]] = await server.query<RowDataPacket[]>('SELECT UNIX_TIMESTAMP() AS now');
+        return Math.abs(Number(row?.['now']) - Date.now() / 1000 - offset) < HOUR / 2;
+      },
+    );
+  }
+
+  #write(id: string, offset: number): void {
+    const file = join(this.#folder, id, 'offset');
+    writeFileSync(`${file}.new`, `${offset < 0 ? '' : '+'}${offset}\n`);
+    renameSync(`${file}.new`, file);
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.#folder, { recursive: true });
+  }
+}
+
+for (const [topology, differences] of [
+  ['replication', {}],
+  ['galera', { isGalera: true }],
+] as const)
+  test(`with ${topology} clocks that jump cause no failover, and hinder none`, async (t) => {
+    using clocks = new Clocks();
+    await keepsWrites(
+      async (database, writers) => {
+        await database.complete();
+        const { epoch, primary, standby } = await database.healthy();
+        const [first, second] = [primary ?? '', standby?.id ?? ''];
+        for (const [id, offset] of [
+          [first, MONTH],
+          [first, -HOUR],
+          [second, MONTH],
+          [second, -2 * HOUR],
+        ] as const) {
+          await clocks.set(database, id, offset);
+          t.diagnostic(
+            `${id} by ${offset} s: writes waited for ${Math.round(await writers.longestPause(LONG))} ms`,
+          );
+          await writers.goOn();
+        }
+        assert.equal((await database.healthy()).epoch, epoch, database.told());
+        // Only time tells that a member has stopped.
+        const frozen = [database.serverOf(first), database.agents.get(first)?.pid ?? assert.fail()];
+        for (const pid of frozen) process.kill(pid, 'SIGSTOP');
+        await database.changed(epoch);
+        await writers.goOn();
+        for (const pid of frozen) process.kill(pid, 'SIGCONT');
+      },
+      { ...differences, envOf: (id) => clocks.envOf(id) },
+    );
+  });

@@ -1,0 +1,29 @@
+/**
+ * Several servers of newer series than Debian 12 has. The package of 11.4 has the server and its client only, so those of 11.8 copy
+ * and replay its data.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { programVersion } from '../../src/database/server/server-version.ts';
+import { requireProgram } from '../../src/platform/programs.ts';
+import { passWith } from '../support/other-programs.ts';
+import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
+
+const FILES = [
+  'faults.soak.ts',
+  'galera.soak.ts',
+  'encryption.test.ts',
+  'topology.test.ts',
+  'going-alone.test.ts',
+];
+
+const { server, tools } = await newerMariadb();
+const SERIES = { '11.4': [...(await secondMariadb()), tools], '11.8': [server, tools] };
+
+for (const [series, folders] of Object.entries(SERIES))
+  test(`what is promised of replication and Galera holds on MariaDB ${series}`, async (t) => {
+    const version = await programVersion(requireProgram('mariadbd', folders.join(':')));
+    assert.ok(version.startsWith(`${series}.`), version);
+    const env = { HOLDFAST_DATABASE_FAULTS: '12', HOLDFAST_GALERA_ENDS: '8' };
+    t.diagnostic(await passWith(folders, FILES, { cwd: import.meta.dirname, env, signal: t.signal }));
+  });
