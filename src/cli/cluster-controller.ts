@@ -2,6 +2,7 @@
  * `controller --cluster`: looks after every application of a cluster, in a pod. Several may run; one
  * leads, the others wait with a warm cache.
  */
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { isIPv6 } from 'node:net';
@@ -39,6 +40,7 @@ interface Surroundings extends Omit<RoundSurroundings, 'sessions' | 'loadLooks' 
   readonly images: Images;
   readonly ipv6: boolean;
   readonly routers: AskRouters;
+  readonly random: (bytes: number) => string;
 }
 
 /** Runs until it is told to end. @returns the exit code */
@@ -63,7 +65,18 @@ export async function clusterController(context: VerbContext): Promise<number> {
   const routing = { routers: routerStates, confirmed: new ConfirmedRouters() };
   // Services without a word on it, and so their endpoints, have the family of the API server's.
   const ipv6 = isIPv6(env['KUBERNETES_SERVICE_HOST'] ?? '');
-  const around = { client, cache, images: imagesOf(env), ipv6, identity, log, now: Date.now, ...routing };
+  const random = (bytes: number): string => randomBytes(bytes).toString('base64url');
+  const around = {
+    client,
+    cache,
+    images: imagesOf(env),
+    ipv6,
+    identity,
+    log,
+    now: Date.now,
+    random,
+    ...routing,
+  };
   let ready = false;
   const health = await serveHealth(Number(env['HOLDFAST_HEALTH_PORT'] ?? HEALTH_PORT), () => ready);
   try {

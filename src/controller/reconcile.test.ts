@@ -236,6 +236,16 @@ test('neither an installation nor a release changes the number that an autoscale
   assert.equal(simulation.deployment('pages').spec.replicas, 4);
 });
 
+test('a table that is deleted while no instance is ready goes on with a later epoch', async () => {
+  const simulation = await installed();
+  const epoch = (): number => simulation.routers.published()?.services['login']?.epoch ?? 0;
+  const before = epoch();
+  simulation.lose('ConfigMap', 'shop-login-owners');
+  simulation.lose('Deployment', 'shop-login');
+  await simulation.settle();
+  assert.ok(epoch() > before, 'routers follow no other');
+});
+
 // What is wrong must be caught: controllers that do what they should not.
 
 test('without preconditions on versions, a controller that was frozen changes secrets', async () => {

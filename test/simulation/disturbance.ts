@@ -1,20 +1,23 @@
 /** What may happen to controllers and their cluster while they work, as data that fast-check can shrink. */
 import * as fc from 'fast-check';
 import type { Kind } from '../../src/platform/kubernetes/cluster-view.ts';
-import { KINDS } from './simulated-controller.ts';
+import { KINDS, type Fate } from './simulated-controller.ts';
 import { APP, type Release, type Simulation } from './simulation.ts';
 
 export type Disturbance =
-  /** A round of a controller that has heard of some kinds only, and may die after so many writes. */
-  | {
+  /** A round of a controller that has heard of some kinds only, and may die or lose its way to the API server. */
+  | ({
       readonly act: 'round';
       readonly who: number;
       readonly hears: readonly Kind[];
-      readonly dieAfter?: number;
-    }
+    } & Pick<Fate, 'dieAfter' | 'network'>)
   /** A round that stands still before a write, until it is thawed. */
   | { readonly act: 'freeze'; readonly who: number; readonly atWrite: number }
   | { readonly act: 'thaw'; readonly who: number }
+  /** Writes arrive that their controller has given up. */
+  | { readonly act: 'deliver'; readonly who: number }
+  /** A pod is gone at once; a router takes up nothing new, or does so again. `which` counts through those that there are. */
+  | { readonly act: 'kill-pod' | 'stall-router'; readonly which: number }
   | { readonly act: 'tick' }
   | { readonly act: 'release'; readonly release: Release }
   /** Somebody deletes an object. */
@@ -32,6 +35,10 @@ const round = fc
     ...rest,
     ...(dieAfter === 0 ? {} : { dieAfter }),
   }));
+const network = fc.record({
+  atWrite: fc.nat({ max: 3 }),
+  does: fc.constantFrom('cut', 'late', 'unanswered'),
+});
 const losses = [
   ['Deployment', `${APP}-login`],
   ['Service', `${APP}-pages`],
@@ -50,7 +57,16 @@ export const release: fc.Arbitrary<Release> = fc.record({
 
 export const disturbance: fc.Arbitrary<Disturbance> = fc.oneof(
   { weight: 6, arbitrary: round },
-  { weight: 4, arbitrary: fc.constant<Disturbance>({ act: 'tick' }) },
+  { weight: 4, arbitrary: fc.record({ act: fc.constant('round' as const), who, hears, network }) },
+  { weight: 1, arbitrary: fc.record({ act: fc.constant('deliver' as const), who }) },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      act: fc.constantFrom('kill-pod', 'kill-pod', 'stall-router'),
+      which: fc.nat({ max: 30 }),
+    }),
+  },
+  { weight: 6, arbitrary: fc.constant<Disturbance>({ act: 'tick' }) },
   {
     weight: 2,
     arbitrary: fc.record({ act: fc.constant('freeze' as const), who, atWrite: fc.nat({ max: 8 }) }),
@@ -68,7 +84,7 @@ interface Frozen {
   readonly ended: Promise<void>;
 }
 
-/** Lets all of it happen, one after the other; at the end nobody is frozen. */
+/** Lets all of it happen, one after the other; at the end nobody stands still, and nothing is on its way. */
 export async function disturb(simulation: Simulation, disturbances: readonly Disturbance[]): Promise<void> {
   const frozen = new Map<number, Frozen>();
   const thaw = async (who: number): Promise<void> => {
@@ -85,6 +101,9 @@ export async function disturb(simulation: Simulation, disturbances: readonly Dis
     simulation.check();
   }
   for (const who of frozen.keys()) await thaw(who);
+  for (const controller of simulation.controllers) controller.deliver();
+  simulation.routers.stuck.clear();
+  simulation.check();
 }
 
 async function freeze(
@@ -100,6 +119,7 @@ async function freeze(
   const ended = controller.round({
     beforeWrite: (n) => {
       if (n !== atWrite) return undefined;
+      controller.mishaps += 1;
       stands.resolve();
       return gate.promise;
     },
@@ -108,22 +128,35 @@ async function freeze(
   frozen.set(who, { thaw: gate.resolve, ended });
 }
 
-async function happen(simulation: Simulation, disturbance: Disturbance): Promise<void> {
+async function happen(
+  simulation: Simulation,
+  disturbance: Exclude<Disturbance, { act: 'freeze' | 'thaw' }>,
+): Promise<void> {
   switch (disturbance.act) {
-    case 'round': {
-      const { who, hears, dieAfter } = disturbance;
-      const controller = simulation.controllers[who];
-      controller?.catchUp(hears);
-      return controller?.round(dieAfter === undefined ? {} : { dieAfter });
-    }
+    case 'round':
+      return lateRound(simulation, disturbance);
+    case 'deliver':
+      return simulation.controllers[disturbance.who]?.deliver();
+    case 'kill-pod':
+      return simulation.killPod(disturbance.which);
+    case 'stall-router':
+      return simulation.stallRouter(disturbance.which);
     case 'tick':
       return simulation.tick();
     case 'release':
       return simulation.release(disturbance.release);
     case 'lose':
       return simulation.lose(disturbance.kind, disturbance.name);
-    case 'freeze':
-    case 'thaw':
-      return undefined;
   }
+}
+
+async function lateRound(
+  simulation: Simulation,
+  { who, hears, ...fate }: Extract<Disturbance, { act: 'round' }>,
+): Promise<void> {
+  const controller = simulation.controllers[who];
+  if (controller === undefined) return;
+  controller.catchUp(hears);
+  controller.mishaps += Number(controller.isBehind);
+  await controller.round(fate);
 }

@@ -28,12 +28,19 @@ export class SimulatedApi {
   readonly #checksVersions: boolean;
   readonly history: Change[] = [];
   #versions = 100;
+  #secrets = 0;
   /** Milliseconds since the epoch; moved by whoever lets time pass. */
   now = Date.UTC(2026, 0, 1);
 
   /** @param checksVersions false shows what goes wrong without preconditions on versions */
   constructor(checksVersions = true) {
     this.#checksVersions = checksVersions;
+  }
+
+  /** What stands for randomness: another text each time, and the same ones in each run. */
+  secret(bytes: number): string {
+    this.#secrets += 1;
+    return String(this.#secrets).padStart(bytes, 's');
   }
 
   get(kind: string, { name }: ObjectRef): Manifest | undefined {

@@ -9,7 +9,7 @@ import { PerApp } from '../../src/platform/kubernetes/per-app.ts';
 import { LoadLooks } from '../../src/scaling/load-looks.ts';
 import { lookAfter, type RoundSurroundings } from '../../src/cli/cluster-round.ts';
 import type { RoundPlatform } from '../../src/controller/reconcile.ts';
-import { KubeApiError } from '../../src/platform/kubernetes/api/kube-error.ts';
+import { KubeApiError, KubeUnreachable } from '../../src/platform/kubernetes/api/kube-error.ts';
 import type { KubeClient } from '../../src/platform/kubernetes/api/kube-client.ts';
 import type { ObjectMeta, ObjectRef, ResourceType } from '../../src/platform/kubernetes/api/kube-object.ts';
 import { roundParts } from '../../src/platform/kubernetes/application-round.ts';
@@ -45,6 +45,11 @@ class Killed extends Error {}
 export interface Fate {
   /** Writes after which the process dies; undefined: it lives. */
   readonly dieAfter?: number;
+  /**
+   * What the network does to the write with this number from 0. A `late` one is given up, and arrives when `deliver` is called; after
+   * `cut` no write of the round arrives.
+   */
+  readonly network?: { readonly atWrite: number; readonly does: 'cut' | 'late' | 'unanswered' };
   /** Called before each write with its number from 0; what it gives is waited for. */
   readonly beforeWrite?: (n: number) => Promise<void> | undefined;
 }
@@ -63,6 +68,7 @@ export class SimulatedController {
     onError: () => undefined,
   });
   #awaitsRouters = false;
+  #isInRound = false;
   readonly #app: string;
   readonly #variant: Variant;
   /** By kind: how much of the history is known. */
@@ -70,6 +76,9 @@ export class SimulatedController {
   readonly #cache = new Map<Kind, Map<string, Manifest>>(KINDS.map((kind) => [kind, new Map()]));
   /** Requests to write, whether they changed anything or not. */
   writes = 0;
+  /** How often it has died, stood still, worked from an old cache, or was hindered by the network. */
+  mishaps = 0;
+  readonly #late: (() => unknown)[] = [];
 
   constructor(
     { api, routers }: { readonly api: SimulatedApi; readonly routers: SimulatedRouters },
@@ -85,6 +94,18 @@ export class SimulatedController {
   /** Something has happened that it has not heard of, or that nothing tells of. */
   get hasNews(): boolean {
     return this.#awaitsRouters || [...this.#seen.values()].some((seen) => seen < this.#api.history.length);
+  }
+
+  /** No write of it is on its way. */
+  get isIdle(): boolean {
+    return !this.#isInRound && this.#late.length === 0;
+  }
+
+  /** Its cache lacks a change. */
+  get isBehind(): boolean {
+    return [...this.#seen].some(([kind, seen]) =>
+      this.#api.history.slice(seen).some((change) => change.kind === kind),
+    );
   }
 
   /** Learns of what has happened, of some kinds only if told so. */
@@ -108,10 +129,14 @@ export class SimulatedController {
   async round(fate: Fate = {}): Promise<void> {
     const object = this.#cache.get('App')?.get(this.#app) as AppObject | undefined;
     if (object === undefined) return;
+    this.#isInRound = true;
     try {
       await this.#work(object, this.#client(fate));
     } catch (error) {
-      if (!(error instanceof Killed || error instanceof KubeApiError)) throw error;
+      if (!(error instanceof Killed || error instanceof KubeApiError || error instanceof KubeUnreachable))
+        throw error;
+    } finally {
+      this.#isInRound = false;
     }
   }
 
@@ -130,24 +155,53 @@ export class SimulatedController {
       identity: 'simulated',
       log: () => undefined,
       now: () => this.#api.now,
+      random: (bytes: number) => this.#api.secret(bytes),
     };
     const parts = async (): Promise<VariantParts> => {
       const { platform, ...others } = await roundParts(around, object);
       return { ...others, platform: this.#variant(platform) };
     };
-    const looked = await lookAfter(this.#app, { ...around, parts }, () => true);
+    const looked = await lookAfter(`default/${this.#app}`, { ...around, parts }, () => true);
     this.#awaitsRouters = looked?.result.awaitsRouters === true;
   }
 
-  #client({ dieAfter, beforeWrite }: Fate): KubeClient {
+  /** Writes that were given up arrive after all, the last one first. */
+  deliver(): void {
+    for (const change of this.#late.splice(0).toReversed())
+      try {
+        change();
+      } catch (error) {
+        if (!(error instanceof KubeApiError)) throw error;
+      }
+  }
+
+  #hinder(change: () => unknown, { atWrite, does }: NonNullable<Fate['network']>, write: number): void {
+    if (write < atWrite || (write > atWrite && does !== 'cut')) return;
+    if (does === 'unanswered') change();
+    if (does === 'late') this.#late.push(change);
+    this.mishaps += Number(write === atWrite);
+    throw new KubeUnreachable('no answer');
+  }
+
+  /** The next process knows only what the cluster keeps. */
+  #die(): never {
+    for (const kept of [this.#confirmed, this.#sessions, this.#loadLooks, this.#scaling])
+      kept.forget(`default/${this.#app}`);
+    this.mishaps += 1;
+    throw new Killed();
+  }
+
+  #client({ dieAfter, beforeWrite, network }: Fate): KubeClient {
     const api = this.#api;
     let writes = 0;
     const write = async <T>(change: () => T): Promise<T> => {
       await beforeWrite?.(writes);
       this.writes += 1;
       writes += 1;
+      if (writes > (dieAfter ?? Infinity)) throw new Killed();
+      if (network !== undefined) this.#hinder(change, network, writes - 1);
       const result = change();
-      if (writes === dieAfter) throw new Killed();
+      if (writes === dieAfter) this.#die();
       return result;
     };
     const client = {

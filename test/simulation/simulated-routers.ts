@@ -3,6 +3,7 @@ import type { AskRouters } from '../../src/platform/kubernetes/router-states.ts'
 import { SERVICE_LABEL } from '../../src/platform/kubernetes/objects/names.ts';
 import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
+import type { OwnerTable } from '../../src/routing/owner-table.ts';
 import { decodeStructure, decodeTableText } from '../../src/routing/published-structure.ts';
 import type { RouterState } from '../../src/routing/router-state.ts';
 import type { SimulatedApi } from './simulated-api.ts';
@@ -15,6 +16,7 @@ export class SimulatedRouters {
   readonly stuck = new Set<string>();
   /** Questions so far. */
   questions = 0;
+  #read: { readonly text: string; readonly table: OwnerTable } | undefined;
 
   constructor(api: SimulatedApi) {
     this.#api = api;
@@ -46,7 +48,7 @@ export class SimulatedRouters {
     if (text === undefined) return undefined;
     const { generation, backends } = decodeStructure(text);
     const tables = maps.flatMap(({ data }) =>
-      data?.['table'] === undefined ? [] : [decodeTableText(data['table'])],
+      data?.['table'] === undefined ? [] : [this.#tableIn(data['table'])],
     );
     const services = backends.map(({ service, stateful }) => {
       const epoch = tables.find((table) => table.service === service)?.epoch ?? 0;
@@ -63,6 +65,12 @@ export class SimulatedRouters {
     if (state === undefined) return;
     for (const { metadata } of this.ready)
       if (!this.stuck.has(metadata.name)) this.#states.set(metadata.name, state);
+  }
+
+  /** Most ticks find the table of the tick before. */
+  #tableIn(text: string): OwnerTable {
+    if (this.#read?.text !== text) this.#read = { text, table: decodeTableText(text) };
+    return this.#read.table;
   }
 
   #servers(service: string): RouterState['services'][string]['servers'] {

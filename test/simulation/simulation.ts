@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
-import type { Condition } from '../../src/platform/kubernetes/observe/kinds.ts';
+import type { AppObject, Condition, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { Promises, type Memory } from './promises.ts';
 import { SimulatedApi } from './simulated-api.ts';
 import { KINDS, SimulatedController, type Variant } from './simulated-controller.ts';
@@ -79,6 +79,7 @@ export class Simulation {
   readonly routers: SimulatedRouters;
   readonly controllers: readonly SimulatedController[];
   readonly #promises: Promises;
+  #harms = 0;
 
   constructor({ checksVersions, variant }: SimulationOptions = {}) {
     this.api = new SimulatedApi(checksVersions);
@@ -117,11 +118,40 @@ export class Simulation {
     this.check();
   }
 
-  /** Somebody deletes an object. A table that was never told of can't be known to have been there. */
+  /** Somebody deletes an object. */
   lose(kind: string, name: string): void {
-    const { services = [] } = (this.api.get('App', { name: APP })?.['status'] ?? {}) as AppStatus;
-    const isTold = services.some(({ epoch }) => epoch !== undefined);
-    if (isTold || !name.endsWith('-owners')) this.api.remove(kind, { name });
+    if (name.endsWith('-owners') && !this.#isKnown(name)) return;
+    this.#harms += Number(this.api.get(kind, { name }) !== undefined);
+    this.api.remove(kind, { name });
+  }
+
+  /** A table can't be known to have been there while the App does not tell of it, or a controller has not heard of that. */
+  #isKnown(name: string): boolean {
+    const { table = '{}' } = (this.api.get('ConfigMap', { name }) as ConfigMap | undefined)?.data ?? {};
+    const { epoch } = JSON.parse(table) as { epoch?: number };
+    return this.controllers.every((controller) => {
+      const { services = [] } = (controller.view().all<AppObject>('App')[0]?.status ?? {}) as AppStatus;
+      return controller.isIdle && services.some((service) => service.epoch === epoch);
+    });
+  }
+
+  killPod(which: number): void {
+    const pods = this.api.all('Pod');
+    this.lose('Pod', pods[which % pods.length]?.metadata.name ?? '');
+  }
+
+  /** One that stands still goes on. */
+  stallRouter(which: number): void {
+    const { ready, stuck } = this.routers;
+    const name = ready[which % ready.length]?.metadata.name;
+    if (name === undefined || stuck.delete(name)) return;
+    stuck.add(name);
+    this.#harms += 1;
+  }
+
+  /** How many have come about; one that was meant for a write that nobody made does not count. */
+  get faults(): number {
+    return this.controllers.reduce((sum, { mishaps }) => sum + mishaps, this.#harms);
   }
 
   check(): void {

@@ -1,5 +1,4 @@
 /** Puts together what one round for one application of a cluster works with. */
-import { randomBytes } from 'node:crypto';
 import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
@@ -39,6 +38,8 @@ export interface PartsSurroundings {
   readonly loadLooks: PerApp<LoadLooks>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
+  /** So many random bytes for a secret, as text that needs no quoting anywhere. */
+  readonly random: (bytes: number) => string;
 }
 
 /** @param object the App as it is now */
@@ -68,7 +69,6 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
     scale,
     restarts,
     userSecrets: await userSecrets(client, apps, namespace),
-    random: (bytes) => randomBytes(bytes).toString('base64url'),
     sessions: sessions.of(key),
     loadLooks: loadLooks.of(key),
   });

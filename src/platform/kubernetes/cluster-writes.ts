@@ -28,6 +28,8 @@ export interface ClusterWritesInput {
   readonly object: AppObject;
   readonly images: Images;
   readonly sessions: AppSessions;
+  /** Milliseconds since the epoch. */
+  readonly now: () => number;
 }
 
 export class ClusterWrites {
@@ -163,7 +165,7 @@ export class ClusterWrites {
     const name = namesOf(this.#name).owners(service);
     const ref = { namespace: this.#namespace, name };
     const published = this.#written.get(name) ?? this.#input.view.get<ConfigMap>('ConfigMap', ref);
-    const data = ownersData(published?.data, { ...next, at: Date.now() });
+    const data = ownersData(published?.data, { ...next, at: this.#input.now() });
     const map = manifest('v1 ConfigMap', name, about, { data });
     const resourceVersion = version ?? this.#live(map)?.metadata.resourceVersion;
     const written =
