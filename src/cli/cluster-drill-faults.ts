@@ -4,17 +4,23 @@ import type { App } from '../app/model.ts';
 import type { InstanceStatus } from '../controller/status.ts';
 import type { DrillName } from '../drill/drills.ts';
 import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
-import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../platform/kubernetes/api/kube-object.ts';
+import { selectorOf } from '../platform/kubernetes/objects/names.ts';
 import { drainedNode, evictFrom, setSchedulable } from '../platform/kubernetes/verbs/drain-node.ts';
-import { killContainer, killLeader } from '../platform/kubernetes/verbs/kill-container.ts';
+import {
+  killContainer,
+  killLeader,
+  type KilledContainer,
+} from '../platform/kubernetes/verbs/kill-container.ts';
 import type { ClusterLoad } from './cluster-load.ts';
 import { whole } from './drill-application.ts';
+import { databaseHarm, harmsServers, migratorHarm, type ServerProcesses } from './drill-database.ts';
 import {
   instancesOf,
   NothingToHarm,
-  requireDatabase,
   restart,
   scale,
+  untilWritten,
   victimOf,
   type Drilled,
   type Harm,
@@ -34,6 +40,7 @@ const PAUSE = 100;
 
 /** @throws NothingToHarm when the application has nothing of that kind */
 export async function clusterHarm(cluster: DrilledCluster, name: DrillName, drilled: Drilled): Promise<Harm> {
+  if (harmsServers(name)) return databaseHarm(name, serverContainers(cluster, drilled), drilled);
   switch (name) {
     case 'kill-instance':
       return killInstance(cluster, victimOf(drilled.status, isReady));
@@ -43,13 +50,14 @@ export async function clusterHarm(cluster: DrilledCluster, name: DrillName, dril
       return scale(drilled);
     case 'kill-controller':
       return { act: () => killLeader(cluster.client, drilled.interrupted) };
-    case 'kill-database':
-    case 'kill-primary':
-      return killDatabase(cluster, name, drilled);
+    case 'kill-migrator':
+      return migratorHarm(drilled);
+    case 'kill-ledger':
+      return killLedger(cluster, drilled);
     case 'drain-node':
       return drainNode(cluster, drilled);
     case 'freeze-instance':
-      throw new NothingToHarm('no process of a cluster can be stopped from here');
+      throw new NothingToHarm('no instance on a cluster can be stopped from here');
   }
 }
 
@@ -69,23 +77,30 @@ function killInstance({ client, namespace, load }: DrilledCluster, { id, address
   };
 }
 
-function killDatabase(
-  { client, namespace }: DrilledCluster,
-  name: 'kill-database' | 'kill-primary',
-  { status, writes, interrupted }: Drilled,
-): Harm {
-  requireDatabase(name, status);
-  const { members = [] } = status.database;
-  const victim = members.find(({ role }) => role === 'primary');
-  if (victim === undefined || writes === undefined) throw new NothingToHarm('no server takes writes');
-  const pod = { namespace, name: victim.id };
+function serverContainers({ client, namespace }: DrilledCluster, { interrupted }: Drilled): ServerProcesses {
+  const containerOf = (name: string): KilledContainer => ({
+    pod: { namespace, name },
+    container: 'database',
+  });
   return {
-    act: async () => {
-      const problem = await killContainer(client, { pod, container: 'database' }, interrupted);
-      if (problem !== undefined) return problem;
-      return (await writes.next(interrupted)) ? undefined : 'the database takes no writes any more';
+    kill: ({ id }) => killContainer(client, containerOf(id), interrupted),
+    suffer: async ({ id }, fault) => {
+      await client.exec({ ...containerOf(id), command: fault('container') });
+      return undefined;
     },
   };
+}
+
+/** All of its pods, since any of them may be the one that works. */
+async function killLedger({ client, app, namespace }: DrilledCluster, drilled: Drilled): Promise<Harm> {
+  const labelSelector = Object.entries(selectorOf(app.name, 'ledger'))
+    .map((label) => label.join('='))
+    .join();
+  const { items } = await client.list(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  if (items.length === 0) throw new NothingToHarm('the ledger does not run');
+  const kill = ({ metadata: pod }: KubeObject): Promise<string | undefined> =>
+    killContainer(client, { pod, container: 'ledger' }, drilled.interrupted);
+  return { act: () => untilWritten(items.map(kill), drilled) };
 }
 
 async function drainNode(cluster: DrilledCluster, drilled: Drilled): Promise<Harm> {

@@ -1,6 +1,6 @@
 /** Drills an application on a cluster, with users who are played in a pod of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Writes } from '../drill/numbered-writes.ts';
+import type { Writes } from '../drill/writes.ts';
 import type { DrillLoad } from '../drill/run-drill.ts';
 import type { PlayCalls } from '../load/remote/play-calls.ts';
 import type { Ask } from '../load/remote/remote-calls.ts';
@@ -12,6 +12,7 @@ import { leaseOf } from './database.ts';
 import { patienceFor } from './drill-application.ts';
 import type { DrillPlace } from './drill-harm.ts';
 import { forDrills, HARM } from './drill-scenario.ts';
+import { ledgerOf } from './ledger-place.ts';
 import { print } from './output.ts';
 import type { VerbContext } from './verb.ts';
 
@@ -39,9 +40,12 @@ export async function onCluster<Result>(
       load: loadOver(ask),
       calm: options.calm,
       lease: () => leaseOf(options, context),
+      ledger: () => ledgerOf(options, context),
       options: placeOptions(options),
       harmOf: (name, drilled) => clusterHarm(cluster, name, drilled),
-      ...(app.database === undefined ? {} : { newWrites: () => writesOver(ask) }),
+      ...(app.database && {
+        database: { newWrites: () => writesOver(ask), killMigrator: () => ask('killMigrator') },
+      }),
     });
   });
 }

@@ -2,33 +2,34 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InstanceStatus } from '../controller/status.ts';
 import type { DrillName } from '../drill/drills.ts';
+import { standStill } from '../drill/passing-faults.ts';
+import { databaseHarm, harmsServers, migratorHarm, type ServerProcesses } from './drill-database.ts';
 import {
   instancesOf,
   NothingToHarm,
-  requireDatabase,
   restart,
   scale,
+  untilWritten,
   victimOf,
   type Drilled,
   type Harm,
 } from './drill-harm.ts';
-import { freeze, holderOf, killAll, unreachable } from './drill-processes.ts';
+import { holderOf, killAll, suffer, unreachable } from './drill-processes.ts';
 import { undoneBy } from './lease.ts';
 
-/** How long an instance stands still; s. */
-const FREEZE = 5;
 /** How long there is no controller; ms. */
 const WITHOUT_CONTROLLER = 3_000;
 
 /** @param lock which only the application's controller has open. @throws NothingToHarm */
-export function machineHarm(lock: string, name: DrillName, drilled: Drilled): Harm {
+export function machineHarm(lock: string, name: DrillName, drilled: Drilled): Harm | Promise<Harm> {
   const { status } = drilled;
+  if (harmsServers(name)) return databaseHarm(name, PROCESSES, drilled);
   switch (name) {
     case 'kill-instance':
       return killInstance(victimOf(status, isVictim));
     case 'freeze-instance': {
       const { pid } = victimOf(status, isVictim);
-      return { act: () => freeze(pid, FREEZE) };
+      return { act: () => suffer(pid, standStill) };
     }
     case 'restart':
       return restart(drilled);
@@ -36,9 +37,10 @@ export function machineHarm(lock: string, name: DrillName, drilled: Drilled): Ha
       return scale(drilled);
     case 'kill-controller':
       return killController(lock, drilled);
-    case 'kill-database':
-    case 'kill-primary':
-      return killDatabase(name, drilled);
+    case 'kill-migrator':
+      return migratorHarm(drilled);
+    case 'kill-ledger':
+      return killLedger(drilled);
     case 'drain-node':
       throw new NothingToHarm('only a cluster has nodes: name its context with --context');
   }
@@ -79,15 +81,26 @@ function killController(lock: string, { options, context }: Drilled): Harm {
   };
 }
 
-function killDatabase(name: 'kill-database' | 'kill-primary', { status, writes, context }: Drilled): Harm {
-  requireDatabase(name, status);
-  const { pid } = status.database;
-  if (pid === undefined || writes === undefined) throw new NothingToHarm('the database does not run');
+const PROCESSES: ServerProcesses = {
+  kill: async (server) => {
+    killAll(pidOf(server));
+    return undefined;
+  },
+  suffer: (server, fault) => suffer(pidOf(server), fault),
+};
+
+function killLedger(drilled: Drilled): Harm {
+  const pid = pidOf({ id: 'the ledger', ...drilled.status.ledger });
   return {
-    act: async () => {
+    act: () => {
       killAll(pid);
-      return (await writes.next(context.interrupted)) ? undefined : 'the database takes no writes any more';
+      return untilWritten([], drilled);
     },
-    isNoticed: (status) => status.database.pid !== undefined && status.database.pid !== pid,
+    isNoticed: ({ ledger }) => ledger?.pid !== pid,
   };
+}
+
+function pidOf({ id, pid }: { readonly id: string; readonly pid?: number }): number {
+  if (pid === undefined) throw new NothingToHarm(`${id} does not run`);
+  return pid;
 }

@@ -4,8 +4,11 @@ import type { ApplicationControl } from '../controller/control.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../controller/status.ts';
 import type { Lease } from '../database/replication/lease.ts';
 import type { DrillName } from '../drill/drills.ts';
-import type { Writes } from '../drill/numbered-writes.ts';
+import type { KilledMigrator } from '../drill/killed-migrator.ts';
+import type { Writes } from '../drill/writes.ts';
+import type { Shown } from '../drill/report.ts';
 import type { DrillLoad } from '../drill/run-drill.ts';
+import type { Ledger } from '../ledger/client/ledger.ts';
 import { whole, type Watched } from './drill-application.ts';
 import { undoneBy } from './lease.ts';
 import type { VerbContext } from './verb.ts';
@@ -22,15 +25,20 @@ export interface DrillPlace extends Watched {
   readonly harmOf: (name: DrillName, drilled: Drilled) => Harm | Promise<Harm>;
   /** Of a database with several servers. */
   readonly lease: () => Promise<Lease>;
-  /** Of an application with a database. */
-  readonly newWrites?: () => Writes;
+  /** Of an application that has one. */
+  readonly ledger: () => Promise<Ledger>;
+  /** What is done where its database can be reached, if it has one. */
+  readonly database?: {
+    readonly newWrites: () => Writes;
+    readonly killMigrator: () => Promise<KilledMigrator>;
+  };
 }
 
 /** An application that is whole, and has users. */
 export interface Drilled extends DrillPlace {
   /** A full one. */
   readonly status: Status;
-  /** Where the drill is about a database that Holdfast runs; they go on. */
+  /** Where the drill is about the database or the ledger; they go on. */
   readonly writes?: Writes;
 }
 
@@ -39,6 +47,8 @@ export interface Harm {
   readonly act: () => Promise<string | undefined>;
   /** Whether the status tells of what came after it; a ready one may be from before. */
   readonly isNoticed?: (status: Status) => boolean;
+  /** What it has seen itself, once it has acted. */
+  readonly found?: Pick<Shown, 'moved' | 'lost'>;
 }
 
 /** The application has nothing of that kind. */
@@ -112,11 +122,13 @@ async function scaled(
   return undefined;
 }
 
-/** @throws NothingToHarm when the application has another kind of database */
-export function requireDatabase(name: 'kill-database' | 'kill-primary', { database }: Status): void {
-  const wanted = name === 'kill-database' ? ['single'] : ['replication', 'galera'];
-  if (wanted.includes(database.topology)) return;
-  throw new NothingToHarm(
-    `${name} needs a database with \`topology: ${wanted.join('` or `')}\`; it is ${database.topology}`,
+/** Resolves when the faults are done and writes go on again, or with what went wrong. */
+export async function untilWritten(
+  faults: readonly Promise<string | undefined>[],
+  { writes, interrupted }: Drilled,
+): Promise<string | undefined> {
+  const problem = (await Promise.all(faults)).find((one) => one !== undefined);
+  return (
+    problem ?? ((await writes?.next(interrupted)) === true ? undefined : 'no write is acknowledged any more')
   );
 }

@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { socketHost } from '../app/host-and-port.ts';
+import type { PassingFault } from '../drill/passing-faults.ts';
 
 /** Ends a process and everything that was started with it, as a crash does: each leads a session of its own. */
 export function killAll(leader: number): void {
@@ -12,17 +13,14 @@ export function killAll(leader: number): void {
 }
 
 /**
- * Stops a process and everything that was started with it. A small process of its own lets them go on in time, also when
- * this one has been killed. Resolves when they go on, or with what went wrong.
+ * Does it to a process and everything that was started with it, from a process that outlives this one. Resolves when it is over, or
+ * with what went wrong.
  */
-export async function freeze(leader: number, seconds: number): Promise<string | undefined> {
-  const script = 'kill -s STOP -- "-$1"; sleep "$2"; kill -s CONT -- "-$1"';
-  const child = spawn('/bin/sh', ['-c', script, 'sh', String(leader), String(seconds)], {
-    stdio: 'ignore',
-    detached: true,
-  });
+export async function suffer(leader: number, fault: PassingFault): Promise<string | undefined> {
+  const [program, ...args] = fault({ group: leader });
+  const child = spawn(program, args, { stdio: 'ignore', detached: true });
   const [code] = (await once(child, 'exit')) as [number | null];
-  return code === 0 ? undefined : 'the instance has ended while it stood still';
+  return code === 0 ? undefined : `the process ${leader} has ended meanwhile, or could not be reached`;
 }
 
 /** How long the kernel may take to close what a killed process listened to; ms. */

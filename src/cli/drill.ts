@@ -7,11 +7,13 @@ import { hasPassed, jsonReport, textReport } from '../drill/report.ts';
 import type { TestOptions } from './cluster-played.ts';
 import { leaseOf } from './database.ts';
 import { patienceFor } from './drill-application.ts';
+import { killOwnMigrator } from './drill-database.ts';
 import { machineHarm } from './drill-faults.ts';
 import type { DrillPlace } from './drill-harm.ts';
 import { forDrills, HARM } from './drill-scenario.ts';
 import { inTurn, type DrillsResult } from './drills-in-turn.ts';
 import { durationOf } from './duration-option.ts';
+import { ledgerOf } from './ledger-place.ts';
 import { EXIT_FAILED, print, printJson } from './output.ts';
 import { playedApplication, type ScenarioOptions } from './played-application.ts';
 import { withUsers } from './played-users.ts';
@@ -84,9 +86,15 @@ async function here<Result>(
       load,
       calm: options.calm,
       lease: () => leaseOf(options, context),
+      ledger: () => ledgerOf({ ...options, app: file }, context),
       options: ['--app', file],
       harmOf: (name, drilled) => machineHarm(state.lock, name, drilled),
-      ...(database === undefined ? {} : { newWrites: () => new NumberedWrites(database.watcher) }),
+      ...(database && {
+        database: {
+          newWrites: () => new NumberedWrites(database.watcher),
+          killMigrator: () => killOwnMigrator(database.watcher, context),
+        },
+      }),
     }),
   );
 }

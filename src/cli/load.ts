@@ -43,7 +43,7 @@ export async function load(_options: CommonOptions, context: VerbContext): Promi
     playing: playing.promise,
     over,
     finish: () => end.abort(),
-    database: context.env['DATABASE_URL'],
+    context: { ...context, interrupted },
   });
   let heard = performance.now();
   const api = callsApi(calls, {

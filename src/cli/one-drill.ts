@@ -7,12 +7,13 @@ import { counted } from '../app/words.ts';
 import type { Status } from '../controller/status.ts';
 import { outlook } from '../database/replication/outlook.ts';
 import type { Drill } from '../drill/drills.ts';
-import type { Writes } from '../drill/numbered-writes.ts';
+import { LedgerWrites } from '../drill/ledger-writes.ts';
 import type { Shown } from '../drill/report.ts';
 import { runDrill } from '../drill/run-drill.ts';
+import type { Writes } from '../drill/writes.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import { whole } from './drill-application.ts';
-import type { Drilled, DrillPlace, Harm } from './drill-harm.ts';
+import { NothingToHarm, type Drilled, type DrillPlace, type Harm } from './drill-harm.ts';
 import { print } from './output.ts';
 import { whatMoved, whatWasLost } from './what-moved.ts';
 
@@ -41,10 +42,7 @@ async function withWrites(drill: Drill, place: DrillPlace): Promise<Shown> {
   const { status, problem } = await whole(place);
   if (status === undefined || problem !== undefined)
     throw new OperationError(`nothing was done: ${problem ?? 'its status is not known'}`);
-  if (drill.name === 'kill-primary') await untilSafe(status, place);
-  // Where a server of the database dies, it has to have something that could be lost.
-  const isAboutWrites = drill.name === 'kill-database' || drill.name === 'kill-primary';
-  const writes = isAboutWrites ? place.newWrites?.() : undefined;
+  const writes = await writesFor(drill, status, place);
   const drilled: Drilled = { ...place, status, ...defined({ writes }) };
   const harm = await place.harmOf(drill.name, drilled);
   try {
@@ -53,6 +51,20 @@ async function withWrites(drill: Drill, place: DrillPlace): Promise<Shown> {
   } finally {
     await writes?.end();
   }
+}
+
+async function writesFor(
+  { writesTo }: Drill,
+  status: Status,
+  place: DrillPlace,
+): Promise<Writes | undefined> {
+  if (writesTo === undefined) return undefined;
+  if (writesTo === 'database') {
+    await untilSafe(status, place);
+    return place.database?.newWrites();
+  }
+  if (status.ledger === undefined) throw new NothingToHarm('the application has no ledger');
+  return new LedgerWrites(await place.ledger());
 }
 
 /** Servers are ready a little before one of them may follow the primary. */
@@ -85,12 +97,14 @@ async function carriedOut(drill: Drill, harm: Harm, place: Drilled): Promise<Sho
     progress: (text) => print(context, `  ${text}`, 'stderr'),
     signal: context.interrupted,
   });
-  const lost = [...whatWasLost(before, after), ...(await lostWrites(writes))];
-  return { drill, outcome, moved: whatMoved(before, after), lost, ...defined({ writes: writes?.count }) };
+  const { found = { moved: [], lost: [] } } = harm;
+  const moved = [...whatMoved(before, after), ...found.moved];
+  const lost = [...whatWasLost(before, after), ...found.lost, ...(await lostWrites(drill, writes))];
+  return { drill, outcome, moved, lost, ...defined({ writes: writes?.count }) };
 }
 
-async function lostWrites(writes: Writes | undefined): Promise<readonly string[]> {
+async function lostWrites({ writesTo }: Drill, writes: Writes | undefined): Promise<readonly string[]> {
   const lost = (await writes?.lost()) ?? [];
   if (writes === undefined || lost.length === 0) return [];
-  return [`${lost.length} of ${counted(writes.count, 'write')} that the database had acknowledged`];
+  return [`${lost.length} of ${counted(writes.count, 'write')} that the ${writesTo} had acknowledged`];
 }

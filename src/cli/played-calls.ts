@@ -5,7 +5,9 @@ import { machineTime } from '../load/asked.ts';
 import type { Load } from '../load/load.ts';
 import type { PlayCalls } from '../load/remote/play-calls.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
+import { killOwnMigrator } from './drill-database.ts';
 import { isRefused } from './drill-processes.ts';
+import type { VerbContext } from './verb.ts';
 
 export interface Playing {
   readonly load: Load;
@@ -18,14 +20,20 @@ export interface PlayedPart {
   /** Settled when everybody has left. */
   readonly over: Promise<void>;
   readonly finish: () => void;
-  /** The URL of an account with all rights on the application's database. */
-  readonly database: string | undefined;
+  /** DATABASE_URL is that of the migrator's account. */
+  readonly context: Pick<VerbContext, 'env' | 'interrupted'>;
 }
 
-export function playedCalls({ playing, over, finish, database }: PlayedPart): PlayCalls {
+export function playedCalls({ playing, over, finish, context }: PlayedPart): PlayCalls {
   const loaded = async (): Promise<Load> => (await playing).load;
+  const database = (): string => {
+    const url = context.env['DATABASE_URL'];
+    if (url === undefined) throw new UserError('the application has no database');
+    return url;
+  };
   return {
     ...writeCalls(database),
+    killMigrator: () => killOwnMigrator(database(), context),
     begin: async () => (await playing).scenario,
     startUsers: async (users) => (await loaded()).startUsers(users),
     endUsers: async () => (await loaded()).endUsers(),
@@ -44,12 +52,9 @@ export function playedCalls({ playing, over, finish, database }: PlayedPart): Pl
 
 type WriteCalls = Pick<PlayCalls, 'startWrites' | 'nextWrite' | 'lostWrites' | 'endWrites'>;
 
-function writeCalls(database: string | undefined): WriteCalls {
+function writeCalls(database: () => string): WriteCalls {
   let current: NumberedWrites | undefined;
-  const writes = (): NumberedWrites => {
-    if (database === undefined) throw new UserError('the application has no database');
-    return (current ??= new NumberedWrites(database, false));
-  };
+  const writes = (): NumberedWrites => (current ??= new NumberedWrites(database()));
   return {
     startWrites: () => writes().start(),
     nextWrite: () => writes().next(new AbortController().signal),

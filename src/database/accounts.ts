@@ -84,6 +84,9 @@ export function serviceOf(user: string): string {
 /** From where the migrator and the services may log in, as MariaDB writes hosts. The administrator is at the server itself. */
 export type AccountHosts = readonly string[];
 
+/** Drills make it for what they write, and remove it. */
+export const DRILL_SCHEMA = 'holdfast_drill';
+
 /** `localhost` is what a client on the Unix socket comes from, 127.0.0.1 one over TCP. */
 export const ownMachine: AccountHosts = ['127.0.0.1', 'localhost'];
 
@@ -145,7 +148,7 @@ const memberStatements = [
 
 /** An account with what it may do. */
 interface Grant extends ReplicaAccount {
-  readonly rights: string;
+  readonly rights: readonly string[];
   readonly options: string;
   readonly hosts: AccountHosts;
 }
@@ -155,25 +158,24 @@ function grants(
   { database, admin, migrator, services, members }: DatabaseAccounts,
   hosts: AccountHosts,
 ): Grant[] {
-  const tables = grantedDatabase(database);
-  const account = (login: Account, rights: string): Grant => ({
+  const account = (login: Account, rights: string, schemas = [database]): Grant => ({
     ...login,
-    rights: `${rights} ON ${tables}`,
+    rights: schemas.map((schema) => `${rights} ON ${grantedDatabase(schema)}`),
     options: '',
     hosts,
   });
   return [
-    { ...admin, rights: 'ALL PRIVILEGES ON *.*', options: ' WITH GRANT OPTION', hosts: ownMachine },
-    account(migrator, 'ALL PRIVILEGES'),
+    { ...admin, rights: ['ALL PRIVILEGES ON *.*'], options: ' WITH GRANT OPTION', hosts: ownMachine },
+    account(migrator, 'ALL PRIVILEGES', [database, DRILL_SCHEMA]),
     ...services.map((service) => account(service, serviceRights)),
     ...(members === undefined ? [] : memberGrants(members, hosts)),
   ];
 }
 
 function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHosts): Grant[] {
-  const rights = `SELECT, INSERT, DELETE ON ${HEARTBEAT_TABLE}`;
+  const rights = [`SELECT, INSERT, DELETE ON ${HEARTBEAT_TABLE}`];
   return [
-    ...replicas.map((login) => ({ ...login, rights: 'REPLICATION SLAVE ON *.*', options: '', hosts })),
+    ...replicas.map((login) => ({ ...login, rights: ['REPLICATION SLAVE ON *.*'], options: '', hosts })),
     { ...heartbeat, rights, options: '', hosts: ownMachine },
   ];
 }
@@ -183,7 +185,7 @@ function makeAccount(grant: Grant): string[] {
   const { rights, options } = grant;
   return namesOf(grant).flatMap((name) => [
     `CREATE OR REPLACE USER ${name} ${identified(grant)}`,
-    `GRANT ${rights} TO ${name}${options}`,
+    ...rights.map((one) => `GRANT ${one} TO ${name}${options}`),
   ]);
 }
 

@@ -1,4 +1,5 @@
 /** Which drills there are, what each does to a running installation, and what its users may notice of it. */
+import { FAULT_SECONDS } from './passing-faults.ts';
 
 export const DRILL_NAMES = [
   'kill-instance',
@@ -8,6 +9,11 @@ export const DRILL_NAMES = [
   'kill-controller',
   'kill-database',
   'kill-primary',
+  'freeze-primary',
+  'fill-disk',
+  'kill-servers',
+  'kill-migrator',
+  'kill-ledger',
   'drain-node',
 ] as const;
 
@@ -21,6 +27,8 @@ export interface Drill {
   readonly noticed: string;
   /** Requests may fail that were sent before what died was out of reach, or before it was replaced where nobody else can answer. */
   readonly mayFail: boolean;
+  /** Where it writes meanwhile, so that there is something that could be lost. */
+  readonly writesTo?: 'database' | 'ledger';
 }
 
 /** Where the application runs. */
@@ -33,7 +41,7 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     mayFail: true,
   },
   'freeze-instance': {
-    does: 'stops an instance for 5 s (SIGSTOP), the one with the most sessions',
+    does: `stops an instance for ${FAULT_SECONDS} s (SIGSTOP), the one with the most sessions`,
     noticed: 'its users wait until it goes on, or others take over; then what it had not answered fails',
     mayFail: true,
   },
@@ -56,11 +64,42 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     does: 'kills the only database server (SIGKILL)',
     noticed: 'requests that need the database fail until it is back, after a few seconds',
     mayFail: true,
+    writesTo: 'database',
   },
   'kill-primary': {
     does: 'kills the database server that takes writes (SIGKILL)',
     noticed: 'requests that write fail until another server has taken over, after a few seconds',
     mayFail: true,
+    writesTo: 'database',
+  },
+  'freeze-primary': {
+    does: `cuts the database server that takes writes off: it stands still for ${FAULT_SECONDS} s (SIGSTOP), and then comes back`,
+    noticed: 'requests that write wait or fail until another server has taken over, after a few seconds',
+    mayFail: true,
+    writesTo: 'database',
+  },
+  'fill-disk': {
+    does: `refuses the standby every write to a file for ${FAULT_SECONDS} s, as if its disk were full`,
+    noticed: 'writes wait until another server is the standby; requests that read at this one fail',
+    mayFail: true,
+    writesTo: 'database',
+  },
+  'kill-servers': {
+    does: 'kills all servers of the database at once (SIGKILL)',
+    noticed: 'requests that need the database fail until it is back',
+    mayFail: true,
+    writesTo: 'database',
+  },
+  'kill-migrator': {
+    does: 'migrates a schema of its own, and kills the migrator (SIGKILL) again and again meanwhile',
+    noticed: 'nothing; some answers take longer',
+    mayFail: false,
+  },
+  'kill-ledger': {
+    does: 'kills the ledger (SIGKILL) while it appends to the log holdfast-drill, whose entries stay',
+    noticed: 'requests that need the ledger wait or fail until it is back, after a few seconds',
+    mayFail: true,
+    writesTo: 'ledger',
   },
   'drain-node': {
     does: 'lets a node take no new pods, evicts those of the application, and gives the node back',
@@ -75,7 +114,7 @@ const ON_CLUSTER: Readonly<Partial<Record<DrillName, Pick<Drill, 'does'>>>> = {
   'kill-controller': { does: 'kills the controller that leads (SIGKILL); it, or another one, goes on' },
 };
 
-/** Processes are stopped on a machine only; nodes are a cluster's. */
+/** The image of a service may lack a shell, by which it is stopped; nodes are a cluster's. */
 const MISSING: Readonly<Record<DrillPlatform, DrillName>> = {
   machine: 'drain-node',
   cluster: 'freeze-instance',

@@ -5,60 +5,28 @@
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationError } from '../app/failure.ts';
+import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { leaveDatabase } from '../load/leave-database.ts';
+import { requireFreeSchema, untilAcknowledged, WRITE_PAUSE, WRITES_TIMEOUT, type Writes } from './writes.ts';
 
-/** Where the numbers are. */
-interface WritesPlace {
-  readonly table: string;
-  readonly make: readonly string[];
-  readonly remove: string;
-}
-
-const OWN_SCHEMA: WritesPlace = {
-  table: 'holdfast_drill.written',
-  make: ['CREATE DATABASE holdfast_drill'],
-  remove: 'DROP DATABASE IF EXISTS holdfast_drill',
-};
-/** For an account that has rights there alone. */
-const IN_APPLICATION: WritesPlace = {
-  table: 'holdfast_drill',
-  make: [],
-  remove: 'DROP TABLE IF EXISTS holdfast_drill',
-};
-/** Between two writes, and before a new connection is tried; ms. */
-const WRITE_PAUSE = 10;
+const TABLE = `${DRILL_SCHEMA}.written`;
+/** Before a new connection is tried; ms. */
 const CONNECT_PAUSE = 100;
 /** A server that stands still, and a proxy that waits for one, say nothing; ms. */
 const ANSWER_TIMEOUT = 3_000;
-/** How long writes may stay away after a fault; ms. */
-export const WRITES_TIMEOUT = 60_000;
-
-/** Writes that go on while something happens to the database. */
-export interface Writes {
-  /** How many are acknowledged, as far as it is known here. */
-  readonly count: number;
-  start(): Promise<void>;
-  /** Resolves when a write that was begun after the call is acknowledged; false when none is for too long. */
-  next(signal: AbortSignal): Promise<boolean>;
-  /** Stops writing. @returns the numbers that were acknowledged and are not there */
-  lost(): Promise<readonly number[]>;
-  /** Takes everything of its own away. */
-  end(): Promise<void>;
-}
 
 export class NumberedWrites implements Writes {
   readonly #url: string;
-  readonly #place: WritesPlace;
   readonly #acknowledged: number[] = [];
   readonly #over = new AbortController();
   #tried = 0;
   #done: Promise<void> | undefined;
 
-  /** @param mayMakeSchemas the account of the URL; otherwise it has to have the rights on its own one */
-  constructor(url: string, mayMakeSchemas = true) {
+  /** @param url of an account that may make the schema */
+  constructor(url: string) {
+    requireFreeSchema(url);
     this.#url = url;
-    this.#place = mayMakeSchemas ? OWN_SCHEMA : IN_APPLICATION;
   }
 
   get count(): number {
@@ -67,21 +35,15 @@ export class NumberedWrites implements Writes {
 
   async start(): Promise<void> {
     await this.#ask(async (sql) => {
-      const { table, make, remove } = this.#place;
-      const statements = [remove, ...make, `CREATE TABLE ${table} (number INT PRIMARY KEY) ENGINE = InnoDB`];
-      for (const statement of statements) await sql.query(statement);
+      await sql.query(`CREATE OR REPLACE DATABASE ${DRILL_SCHEMA}`);
+      await sql.query(`CREATE TABLE ${TABLE} (number INT PRIMARY KEY) ENGINE = InnoDB`);
     });
     this.#done = this.#write();
   }
 
   async next(signal: AbortSignal): Promise<boolean> {
     const from = this.#tried;
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(WRITES_TIMEOUT)]);
-    while ((this.#acknowledged.at(-1) ?? 0) <= from) {
-      if (limit.aborted) return false;
-      await sleep(WRITE_PAUSE);
-    }
-    return true;
+    return untilAcknowledged(() => (this.#acknowledged.at(-1) ?? 0) > from, signal);
   }
 
   async lost(): Promise<readonly number[]> {
@@ -89,7 +51,7 @@ export class NumberedWrites implements Writes {
     await this.#done;
     const found = new Set<number>();
     await this.#ask(async (sql) => {
-      const [rows] = await sql.query<RowDataPacket[]>(`SELECT number FROM ${this.#place.table}`);
+      const [rows] = await sql.query<RowDataPacket[]>(`SELECT number FROM ${TABLE}`);
       for (const row of rows) found.add(Number(row['number']));
     });
     return missing(this.#acknowledged, found);
@@ -98,7 +60,7 @@ export class NumberedWrites implements Writes {
   async end(): Promise<void> {
     this.#over.abort();
     await this.#done;
-    await this.#ask((sql) => sql.query(this.#place.remove));
+    await this.#ask((sql) => sql.query(`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`));
   }
 
   async #write(): Promise<void> {
@@ -107,9 +69,7 @@ export class NumberedWrites implements Writes {
       const number = (this.#tried += 1);
       try {
         sql ??= await this.#connect();
-        await sql.query({ sql: `INSERT INTO ${this.#place.table} VALUES (?)`, timeout: ANSWER_TIMEOUT }, [
-          number,
-        ]);
+        await sql.query({ sql: `INSERT INTO ${TABLE} VALUES (?)`, timeout: ANSWER_TIMEOUT }, [number]);
         this.#acknowledged.push(number);
         await sleep(WRITE_PAUSE);
       } catch {

@@ -11,7 +11,7 @@ export interface Shown {
   /** What is at another place or new since, and what the application itself says that it has lost. */
   readonly moved: readonly string[];
   readonly lost: readonly string[];
-  /** How many writes of the drill's own the database has acknowledged, if it was about that. */
+  /** How many writes of the drill's own were acknowledged, if it made any. */
   readonly writes?: number;
 }
 
@@ -35,7 +35,7 @@ export function textReport(shown: Shown): string {
       : [
           `  waited     ${counted(askedAgain, 'request')} had to be sent again later, and had a right answer then`,
         ]),
-    ...(writes === undefined ? [] : [`  writes     ${writes} were acknowledged by the database`]),
+    ...(writes === undefined ? [] : [`  writes     ${writes} were acknowledged by the ${drill.writesTo}`]),
     ...kindsOf(tolerated).map((text) => `  tolerated  ${text}`),
     `  latency    before ${words(before)}; until all was ready ${words(during)}; after ${words(after)}`,
     ...kindsOf(lostSessions).map((text) => `  ✘ lost     ${text}`),

@@ -69,8 +69,8 @@ describe('capacity and drill on a cluster', () => {
     await until('nothing is left', GONE_WITHIN, async () => (await added()) + (await jobs()) === 0);
   });
 
-  for (const name of ['kill-instance', 'restart', 'kill-database', 'kill-controller', 'scale', 'drain-node'])
-    it(`drill ${name} loses nothing`, async () => {
+  const losesNothing = (name: string): void =>
+    void it(`drill ${name} loses nothing`, async (t) => {
       const { code, stdout, stderr } = await run('drill', name, '--calm', '2s', '--json');
       const { passed, drills } = JSON.parse(stdout) as {
         readonly passed: boolean;
@@ -81,7 +81,27 @@ describe('capacity and drill on a cluster', () => {
       assert.deepEqual([lost, lostSessions, code], [[], [], passed ? 0 : 1], stdout.slice(0, 2_000) + stderr);
       assert.ok(requests > 100, stdout.slice(0, 300));
       assert.equal(await jobs(), 0);
+      t.diagnostic(passed ? 'PASS' : `FAIL: ${JSON.stringify(drills).slice(0, 2_000)}`);
     });
+
+  [
+    'kill-instance',
+    'restart',
+    'kill-migrator',
+    'kill-ledger',
+    'kill-database',
+    'kill-controller',
+    'scale',
+    'drain-node',
+  ].forEach(losesNothing);
+
+  describe('with several servers', () => {
+    before(async () => {
+      await app.apply(({ database }) => (database['topology'] = 'replication'));
+      await app.quiet();
+    });
+    ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers'].forEach(losesNothing);
+  });
 
   it('both refuse an App that is not there to be tested', async () => {
     await app.apply((spec) => Object.assign(spec, { testing: false }));

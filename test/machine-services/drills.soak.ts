@@ -17,6 +17,7 @@ services:
     health: { ready: /ready }
     stateful: { key: { cookie: browser, assign: true }, handoff: true }
 database: { topology: single, memory: 32Mi }
+ledger: { store: database }
 `;
 /** Whoever is logged in is told her name. */
 const SHOPPING = `start: [{ method: POST, path: '/login?name=user-\${user}' }]
@@ -27,7 +28,16 @@ test('an application that hands its sessions over passes all drills', async () =
   await using app = await AppFolder.create(SHOP, { files: { 'capacity.yaml': SHOPPING } });
   await app.must('up', '--detach');
   const { code, drills, output } = await drill(app, 'all');
-  const names = ['kill-instance', 'freeze-instance', 'restart', 'scale', 'kill-controller', 'kill-database'];
+  const names = [
+    'kill-instance',
+    'freeze-instance',
+    'restart',
+    'scale',
+    'kill-controller',
+    'kill-database',
+    'kill-migrator',
+    'kill-ledger',
+  ];
   assert.deepEqual([code, drills.map(({ name }) => name)], [0, names], output);
 });
 
@@ -60,13 +70,16 @@ services:
 database: { topology: replication, memory: 32Mi }
 `;
 
-test('another server takes over from a killed primary, and has what was acknowledged', async () => {
-  await using app = await AppFolder.create(SEVERAL);
-  await app.must('up', '--detach');
-  const { code, drills, output } = await drill(app, 'kill-primary');
-  assert.equal(code, 0, output);
-  assert.match(String(drills[0]?.moved), /takes the writes, after/);
-});
+for (const topology of ['replication', 'galera'])
+  test(`with ${topology} the drills of several servers lose nothing that was acknowledged`, async () => {
+    await using app = await AppFolder.create(SEVERAL.replace('replication', topology));
+    await app.must('up', '--detach');
+    for (const name of ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers']) {
+      const { code, drills, output } = await drill(app, name);
+      assert.equal(code, 0, output);
+      if (name.endsWith('primary')) assert.match(String(drills[0]?.moved), /takes the writes, after/);
+    }
+  });
 
 test('what a killed drill has done ends by itself', async (t) => {
   await using app = await AppFolder.create(`name: shop

@@ -35,6 +35,12 @@ export interface PlayCalls {
   nextWrite(): Promise<boolean>;
   lostWrites(): Promise<{ readonly lost: readonly number[]; readonly count: number }>;
   endWrites(): Promise<void>;
+  /** See `drill/killed-migrator.ts`. */
+  killMigrator(): Promise<{
+    readonly kills: number;
+    readonly statements: number;
+    readonly wrong: readonly string[];
+  }>;
   /** Everybody leaves, whatever is being done. */
   finish(): Promise<void>;
   /** Answered when everybody has left. @throws what went wrong */

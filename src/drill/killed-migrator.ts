@@ -1,0 +1,147 @@
+/**
+ * Runs migrations of the drill's own, in a schema of its own, and kills the migrator again and again while it is at work. Each step
+ * adds a column and then a row that needs it: so a statement that is left out or applied twice shows.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { counted } from '../app/words.ts';
+import { DRILL_SCHEMA } from '../database/accounts.ts';
+import { connectionOptions, connectionUrl, parseConnectionUrl } from '../database/connection-url.ts';
+import { errorNumber } from '../database/server-error.ts';
+import { Interrupted } from '../load/interrupted.ts';
+import { leaveDatabase } from '../load/leave-database.ts';
+import { requireFreeSchema } from './writes.ts';
+
+const STEPS = Array.from({ length: 30 }, (_, index) => index + 1);
+/** The migrator is killed when so many steps are done, within the time of one more. */
+const KILLED_AFTER = [1, 5, 10, 15, 20];
+/** In ms. */
+const STEP_TIME = 20;
+const LOOK_INTERVAL = 10;
+const RUN_TIMEOUT = 120_000;
+const NO_SUCH_TABLE = 1146;
+
+export interface MigratorScene {
+  /** Of an account that may make the schema. */
+  readonly url: string;
+  /** A program for Node that knows `migrate run --folder`. */
+  readonly program: string;
+  /** Where the migrator looks for a server as its shadow, as in PATH. */
+  readonly searchPath: string;
+  readonly signal: AbortSignal;
+}
+
+export interface KilledMigrator {
+  /** How often it was at work when it was killed. */
+  readonly kills: number;
+  readonly statements: number;
+  /** What was not applied exactly once, a sentence each. */
+  readonly wrong: readonly string[];
+}
+
+/** @throws Interrupted */
+export async function killMigrator(scene: MigratorScene): Promise<KilledMigrator> {
+  requireFreeSchema(scene.url);
+  const sql = await createConnection(connectionOptions(scene.url));
+  // Its end is seen by whoever asks next.
+  sql.on('error', () => undefined);
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-drill-'));
+  try {
+    await sql.query(`CREATE OR REPLACE DATABASE ${DRILL_SCHEMA}`);
+    const statements = await writeMigrations(join(folder, 'migrations'));
+    const ends: RunEnd[] = [];
+    for (const steps of [...KILLED_AFTER, Infinity])
+      ends.push(await runUntil(async () => (await appliedSteps(sql)).length >= steps, folder, scene));
+    const problems = new Set(ends.flatMap(({ problem }) => problem ?? []));
+    const wrong = [...problems, ...miscounted(await appliedSteps(sql))];
+    return { kills: ends.filter(({ isKilled }) => isKilled).length, statements, wrong };
+  } finally {
+    await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+    // Otherwise the next drill removes it.
+    await sql.query(`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`).catch(() => undefined);
+    await leaveDatabase(sql);
+  }
+}
+
+/** @returns how many statements they have */
+async function writeMigrations(folder: string): Promise<number> {
+  const statements = [
+    'CREATE TABLE applied (id INT AUTO_INCREMENT PRIMARY KEY, step INT NOT NULL) ENGINE = InnoDB;',
+    ...STEPS.flatMap((step) => [
+      `ALTER TABLE applied ADD of_${step} INT;`,
+      `INSERT INTO applied (step, of_${step}) VALUES (${step}, SLEEP(${STEP_TIME / 1000}));`,
+    ]),
+  ];
+  await mkdir(folder);
+  await writeFile(join(folder, 'V1__drill.sql'), statements.join('\n'));
+  return statements.length;
+}
+
+interface RunEnd {
+  readonly isKilled: boolean;
+  readonly problem?: string;
+}
+
+async function runUntil(
+  isTime: () => Promise<boolean>,
+  folder: string,
+  scene: MigratorScene,
+): Promise<RunEnd> {
+  const { url, program, searchPath, signal } = scene;
+  const DATABASE_URL = connectionUrl({ ...parseConnectionUrl(url), database: DRILL_SCHEMA });
+  const migrator = spawn(
+    process.execPath,
+    [program, 'migrate', 'run', '--folder', join(folder, 'migrations')],
+    {
+      env: { DATABASE_URL, PATH: searchPath, TMPDIR: folder, XDG_CACHE_HOME: folder },
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
+  );
+  const ended = Promise.all([text(migrator.stderr), once(migrator, 'close')]);
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(RUN_TIMEOUT)]);
+  const runs = (): boolean => migrator.exitCode === null && migrator.signalCode === null;
+  try {
+    while (runs() && !limit.aborted && !(await isTime())) await sleep(LOOK_INTERVAL);
+    await sleep(Math.random() * STEP_TIME);
+  } finally {
+    migrator.kill('SIGKILL');
+  }
+  const [said] = await ended;
+  if (signal.aborted) throw new Interrupted();
+  const isKilled = migrator.signalCode === 'SIGKILL';
+  if (isKilled || migrator.exitCode === 0) return { isKilled };
+  return {
+    isKilled,
+    problem: `the migrator did not go on by itself: ${said.trim().split('\n').slice(-2).join(' ')}`,
+  };
+}
+
+async function appliedSteps(sql: Connection): Promise<number[]> {
+  try {
+    const [rows] = await sql.query<RowDataPacket[]>({
+      sql: `SELECT step FROM ${DRILL_SCHEMA}.applied`,
+      timeout: RUN_TIMEOUT,
+    });
+    return rows.map((row) => Number(row['step']));
+  } catch (error) {
+    if (errorNumber(error) === NO_SUCH_TABLE) return [];
+    throw error;
+  }
+}
+
+function miscounted(applied: readonly number[]): string[] {
+  const times = STEPS.map((step) => applied.filter((one) => one === step).length);
+  const found = {
+    'left out': times.filter((n) => n === 0),
+    'applied more than once': times.filter((n) => n > 1),
+  };
+  return Object.entries(found).flatMap(([what, { length }]) =>
+    length === 0 ? [] : [`${what}: ${counted(length, 'step')} of the migration`],
+  );
+}

@@ -1,0 +1,82 @@
+/** Appends to a log of the drill's own, and keeps the receipts. The log has to agree with each of them afterwards. */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Ledger } from '../ledger/client/ledger.ts';
+import type { Entry, Receipt } from '../ledger/entry.ts';
+import { untilAcknowledged, WRITE_PAUSE, type Writes } from './writes.ts';
+
+const LOG = 'holdfast-drill';
+
+export class LedgerWrites implements Writes {
+  readonly #ledger: Ledger;
+  readonly #receipts: Receipt[] = [];
+  readonly #over = new AbortController();
+  #done: Promise<void> | undefined;
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  get count(): number {
+    return this.#receipts.length;
+  }
+
+  async start(): Promise<void> {
+    await this.#append();
+    this.#done = this.#write();
+  }
+
+  next(signal: AbortSignal): Promise<boolean> {
+    const underWay = this.count + 1;
+    return untilAcknowledged(() => this.count > underWay, signal);
+  }
+
+  async lost(): Promise<readonly number[]> {
+    await this.end();
+    const entries: Entry[] = [];
+    for (let from = this.#receipts[0]?.seq ?? 1; ;) {
+      const page = await this.#ledger.read(LOG, from);
+      const last = page.at(-1);
+      if (last === undefined) return brokenReceipts(this.#receipts, entries);
+      entries.push(...page);
+      from = last.seq + 1;
+    }
+  }
+
+  /** The entries stay: nothing can remove them. */
+  async end(): Promise<void> {
+    this.#over.abort();
+    await this.#done;
+  }
+
+  async #write(): Promise<void> {
+    while (!this.#over.signal.aborted) {
+      // Only what was acknowledged counts.
+      await this.#append().catch(() => undefined);
+      await sleep(WRITE_PAUSE);
+    }
+  }
+
+  async #append(): Promise<void> {
+    this.#receipts.push(await this.#ledger.append(LOG, { key: randomUUID(), payload: 'drill' }));
+  }
+}
+
+type Numbered = Omit<Receipt, 'log'>;
+
+/**
+ * The numbers of the receipts whose entry is missing, changed, behind a gap, or not after the one before. Pure.
+ * @param receipts in the order in which they were given
+ * @param entries of the log, from that of the first receipt on
+ */
+export function brokenReceipts(receipts: readonly Numbered[], entries: readonly Numbered[]): number[] {
+  const first = receipts[0]?.seq ?? 1;
+  return receipts.flatMap((receipt, index) => {
+    const entry = entries[receipt.seq - first];
+    const isThere = (['seq', 'time', 'key', 'hash'] as const).every(
+      (name) => entry?.[name] === receipt[name],
+    );
+    const { seq = 0, time = '' } = receipts[index - 1] ?? {};
+    return isThere && receipt.seq > seq && receipt.time > time ? [] : [receipt.seq];
+  });
+}

@@ -1,0 +1,38 @@
+/** What a drill writes itself, so that there is something that could be lost. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { UserError } from '../app/failure.ts';
+import { DRILL_SCHEMA } from '../database/accounts.ts';
+import { parseConnectionUrl } from '../database/connection-url.ts';
+
+/** Between two writes; ms. */
+export const WRITE_PAUSE = 10;
+/** How long writes may stay away after a fault; ms. */
+export const WRITES_TIMEOUT = 60_000;
+
+/** Writes that go on while something happens to the database or the ledger. */
+export interface Writes {
+  /** How many are acknowledged, as far as it is known here. */
+  readonly count: number;
+  start(): Promise<void>;
+  /** Resolves when a write that was begun after the call is acknowledged; false when none is for too long. */
+  next(signal: AbortSignal): Promise<boolean>;
+  /** Stops writing. @returns the numbers that were acknowledged and are not there */
+  lost(): Promise<readonly number[]>;
+  /** Takes everything of its own away. */
+  end(): Promise<void>;
+}
+
+/** False when writes stay away for too long. */
+export async function untilAcknowledged(isSo: () => boolean, signal: AbortSignal): Promise<boolean> {
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(WRITES_TIMEOUT)]);
+  while (!isSo() && !limit.aborted) await sleep(WRITE_PAUSE);
+  return isSo();
+}
+
+/** A drill removes its schema. @throws UserError when that is the application's */
+export function requireFreeSchema(url: string): void {
+  if (parseConnectionUrl(url).database === DRILL_SCHEMA)
+    throw new UserError(
+      `the application's database is called ${DRILL_SCHEMA}, which this drill would remove: drill one with another name`,
+    );
+}
