@@ -2,26 +2,21 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
+import { checkOut, RELEASED } from '../support/released.ts';
 import { services } from '../support/services.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { callAll, connectToDatabase } from './support.ts';
 
-/** The first release. */
-const RELEASED = 'b4f2f80';
 /** The last one whose servers spoke in the clear. */
 const UNENCRYPTED = '8d9cc8c';
 
-const repository = fileURLToPath(new URL('../..', import.meta.url));
 const file = `name: app
 services:
   counter:
@@ -85,7 +80,9 @@ test('servers that copy each other without a certificate get one while they run,
     stdio: 'pipe',
   });
   const isWell = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
-  const noted = ['database', 'database-2', 'database-3'].map((id) => join(app.state.database, `${id}.identity`));
+  const noted = ['database', 'database-2', 'database-3'].map((id) =>
+    join(app.state.database, `${id}.identity`),
+  );
   // There is a standby before the third server has its copy of the data.
   await eventually('all servers have started', async () => noted.every(existsSync) && (await isWell()));
   assert.ok(!noted.some(speaksEncrypted));
@@ -96,10 +93,7 @@ test('servers that copy each other without a certificate get one while they run,
   const over = new AbortController();
   const written = keepWriting(url, AbortSignal.any([over.signal, t.signal]));
   await app.must('up', '--detach');
-  await eventually(
-    'all have the certificate',
-    async () => noted.every(speaksEncrypted) && (await isWell()),
-  );
+  await eventually('all have the certificate', async () => noted.every(speaksEncrypted) && (await isWell()));
   over.abort();
   const acknowledged = await written;
   assert.ok(acknowledged.length > 0);
@@ -147,27 +141,4 @@ async function addEntry(app: AppFolder, entry: number): Promise<number> {
   await connection.query('INSERT INTO entry VALUES (?)', [entry]);
   const [rows] = await connection.query('SELECT n FROM entry');
   return (rows as unknown[]).length;
-}
-
-interface CheckedOut extends AsyncDisposable {
-  readonly program: string;
-}
-
-/** The program as it was then, with the packages of now. Undefined when the clone does not reach back so far. */
-async function checkOut(commit: string): Promise<CheckedOut | undefined> {
-  const git = (...args: string[]): Buffer =>
-    execFileSync('git', ['-C', repository, ...args], { stdio: 'pipe', maxBuffer: 2 ** 28 });
-  try {
-    git('cat-file', '-e', `${commit}^{commit}`);
-  } catch {
-    return undefined;
-  }
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-released-'));
-  const input = git('archive', commit, 'bin', 'src', 'package.json');
-  execFileSync('tar', ['--extract', '--directory', folder], { input });
-  await symlink(join(repository, 'node_modules'), join(folder, 'node_modules'));
-  return {
-    program: join(folder, 'bin', 'holdfast.js'),
-    [Symbol.asyncDispose]: () => rm(folder, { recursive: true, force: true }),
-  };
 }

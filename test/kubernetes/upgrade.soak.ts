@@ -1,0 +1,101 @@
+/** The first release, with its own chart, images and example, is upgraded to this version while members use the application. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { runScript } from '../cluster/run-script.ts';
+import { checkOut, RELEASED } from '../support/released.ts';
+import { Community, isReady, READY_WITHIN } from './support/community.ts';
+import { query } from './support/database-access.ts';
+import { migrationsWithMembers } from './support/example.ts';
+import { install, startHoldfast, type Holdfast } from './support/holdfast.ts';
+import { crew, everybodyAnswers, logInsWork, startLoad, summary } from './support/members.ts';
+import { loadUnderTags } from './support/more-tags.ts';
+import { Writer } from './support/writer.ts';
+
+const BUILD_TIMEOUT = 1_800_000;
+const THINK = 2_000;
+
+test('what the first release runs on a cluster goes on under this version, with each session and payment', async (t) => {
+  await using released = await checkOut(RELEASED, ['.']);
+  if (released === undefined) return t.skip(`this clone lacks the commit ${RELEASED}: git fetch --unshallow`);
+  await using holdfast = await startHoldfast();
+  await installReleased(holdfast, released.folder);
+  await using app = await Community.in(holdfast, 'upgrade', await migrationsWithMembers());
+  await app.apply((spec) => {
+    Object.assign(spec, { testing: undefined, ledger: undefined });
+    spec.services.community.instances = { min: 2, max: 2 };
+    for (const [name, service] of Object.entries(spec.services))
+      service.image = `localhost/community/${name}:${RELEASED}`;
+  });
+  // That release may be late by minutes to say that a hand-over is done.
+  await app.until('it is accepted', READY_WITHIN, async () =>
+    (await app.events()).some(({ reason }) => reason === 'Accepted'),
+  );
+  const url = await app.url();
+  await logInsWork(url);
+  const load = await startLoad(url, crew(0, 40), THINK);
+  t.after(() => load.end());
+  const writer = await Writer.start(url, 'member-290@example.org', 'member-291@example.org');
+  t.after(() => writer.end());
+  const instances = await instancesOf(app);
+  assert.deepEqual(await versionsOfOwnParts(app), [RELEASED]);
+
+  await install(holdfast);
+  await app.until(
+    'routers and database are of this version',
+    READY_WITHIN,
+    async () => String(await versionsOfOwnParts(app)) === 'test',
+  );
+  await app.quiet();
+  assert.deepEqual(await instancesOf(app), instances, 'no instance of a service is replaced');
+
+  await app.restart('login');
+  await app.until('login is replaced', READY_WITHIN, async () =>
+    (await instancesOf(app)).every((name) => !(name.includes('login') && instances.includes(name))),
+  );
+  await app.quiet();
+  await everybodyAnswers(load);
+  await Promise.all([load.end(), writer.end()]);
+  assert.deepEqual(summary(load.lost), {});
+  const rows = await query(app, 'SELECT idempotency_key AS payment FROM transfers');
+  const kept = new Set(rows.map(({ payment }) => payment));
+  assert.ok(writer.acknowledged.length > 0);
+  assert.deepEqual(
+    writer.acknowledged.filter((key) => !kept.has(key)),
+    [],
+  );
+  t.diagnostic(
+    `${writer.acknowledged.length} payments; requests that failed: ${JSON.stringify(summary(load.failed))}`,
+  );
+});
+
+async function installReleased(holdfast: Holdfast, folder: string): Promise<void> {
+  const built = join(folder, 'built');
+  await runScript(join(folder, 'test/cluster/build-images'), [built], {
+    env: process.env,
+    timeoutMs: BUILD_TIMEOUT,
+  });
+  for (const name of ['bases', 'holdfast', 'holdfast-database', 'login', 'community'])
+    await loadUnderTags(holdfast.cluster, join(built, `${name}.tar`), [RELEASED]);
+  const values = {
+    image: { repository: 'localhost/holdfast', tag: RELEASED, pullPolicy: 'Never' },
+    databaseImage: { repository: 'localhost/holdfast-database', tag: RELEASED },
+  };
+  await install(holdfast, { chart: join(folder, 'charts/holdfast'), values });
+}
+
+async function instancesOf(app: Community): Promise<string[]> {
+  const names = (await app.pods()).map(({ metadata }) => metadata.name);
+  return names.filter((name) => /^community-(login|community)-/.test(name)).toSorted();
+}
+
+/** The tags of the images of routers and database. */
+async function versionsOfOwnParts(app: Community): Promise<string[]> {
+  const pods = (await app.pods()).filter(({ metadata }) =>
+    /^community-(router-|database-0)/.test(metadata.name),
+  );
+  const tags = pods.map((pod) =>
+    isReady(pod) ? (/"image":"[^"]*:([^":]+)"/.exec(JSON.stringify(pod.spec))?.[1] ?? '') : 'not ready',
+  );
+  return [...new Set(tags)];
+}
