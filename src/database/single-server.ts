@@ -61,6 +61,11 @@ export interface SingleServer {
 /** Linux keeps the path of a Unix socket in 108 bytes, the last of which is zero. */
 const longestSocketPath = 107;
 
+/** Of a member. Without them MariaDB 11.4 makes a certificate at each start, which takes seconds. */
+const certificateLines = ['ca', 'cert', 'key']
+  .map((part) => `\nssl-${part} = ../${GROUP_CERTIFICATE}`)
+  .join('');
+
 /** The paths of the server whose own folder is `folder`, with options and accounts in `scratch`. */
 export function serverPaths(folder: string, scratch = folder): ServerPaths {
   return {
@@ -117,7 +122,7 @@ innodb-rollback-on-timeout = ON
 innodb-buffer-pool-size = ${options.memory}
 innodb-fast-shutdown = 1
 performance-schema = OFF
-${options.replication === undefined ? '' : replicationLines(options.replication)}${options.galera === undefined ? '' : galeraLines(options.galera)}`;
+${options.replication === undefined ? '' : replicationLines(options.replication)}${options.galera === undefined ? '' : certificateLines + galeraLines(options.galera)}`;
 }
 
 /**
@@ -127,8 +132,7 @@ ${options.replication === undefined ? '' : replicationLines(options.replication)
  * triggers and functions: rows are replicated, not statements, so they cannot come out differently elsewhere.
  */
 function replicationLines({ serverId, as, life, isEncrypted }: ReplicationOptions): string {
-  const certificate = ['ca', 'cert', 'key'].map((part) => `\nssl-${part} = ../${GROUP_CERTIFICATE}`).join('');
-  return `${isEncrypted ? certificate : ''}
+  return `${isEncrypted ? certificateLines : ''}
 read-only = ON
 server-id = ${serverId}
 report-host = ${life}

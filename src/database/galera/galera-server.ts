@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '../../platform/json-file.ts';
-import { requireProgram } from '../../platform/programs.ts';
 import type { AgentServer } from '../replication/agent-server.ts';
 import { receiveCopy, type CopyPlace } from '../replication/copy.ts';
 import type { MemberAddress } from '../replication/member-parts.ts';
 import { startTool } from '../replication/tool.ts';
+import { offlineServer } from '../server/offline-server.ts';
 import { serverPaths } from '../single-server.ts';
 import { recoveredPosition, savedState, type Position } from './position.ts';
 import { writeTransfer } from './transfer.ts';
@@ -53,19 +53,12 @@ export class GaleraServer {
     // What was written since it was one has no numbers.
     if (!existsSync(data) || !(await this.process.hasDataOf(GALERA))) return undefined;
     const args = [
-      requireProgram('mariadbd', place.searchPath),
-      '--no-defaults',
-      `--datadir=${data}`,
-      `--tmpdir=${place.scratch}`,
-      '--skip-networking',
-      '--socket=',
-      '--innodb-buffer-pool-size=32M',
+      ...offlineServer(data, place),
       '--binlog-format=ROW',
       '--wsrep-on=ON',
       `--wsrep-provider=${provider}`,
       '--wsrep-cluster-address=gcomm://',
       '--wsrep-recover',
-      ...(process.getuid?.() === 0 ? ['--user=root'] : []),
     ];
     return recoveredPosition(await startTool(args, place, signal).done);
   }

@@ -45,7 +45,8 @@ const PROVIDER = {
 /**
  * As with replicas, a server begins read-only, and is told by its agent that it takes writes. One server writes, so numbers of
  * AUTO_INCREMENT need no gaps to differ between servers. A schema change ends a copy that is made just then, which is tried again;
- * otherwise it would fail itself.
+ * otherwise it would fail itself. With the plugin that MariaDB 11 has for the provider's options, the agent could not tell a
+ * server to go on without the others.
  */
 export function galeraLines(options: GaleraOptions): string {
   const { provider, id, address, places, begins, position } = options;
@@ -67,6 +68,7 @@ binlog-format = ROW
 log-bin-trust-function-creators = ON
 innodb-autoinc-lock-mode = 2
 wsrep-on = ON
+loose-plugin-wsrep-provider = OFF
 wsrep-provider = ${quotedOption(provider)}
 wsrep-provider-options = ${quotedOption(settings.join(';'))}
 wsrep-cluster-name = holdfast

@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs';
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { requireProgram } from '../../platform/programs.ts';
 import { startTool, type ToolPlace } from '../replication/tool.ts';
+import { offlineServer } from './offline-server.ts';
 
 /** How the log is named; see `replicationLines`. */
 const LOG = 'binlog';
@@ -20,17 +20,10 @@ export async function finishWrites(data: string, place: ToolPlace, signal: Abort
   const ending = join(place.scratch, 'end.sql');
   await writeFile(ending, 'SHUTDOWN;\n');
   const args = [
-    requireProgram('mariadbd', place.searchPath),
-    '--no-defaults',
-    `--datadir=${data}`,
-    `--tmpdir=${place.scratch}`,
-    '--skip-networking',
-    '--socket=',
+    ...offlineServer(data, place),
     '--skip-slave-start',
-    '--innodb-buffer-pool-size=32M',
     `--log-bin=${LOG}`,
     `--init-file=${ending}`,
-    ...(process.getuid?.() === 0 ? ['--user=root'] : []),
   ];
   await startTool(args, place, signal).done;
 }

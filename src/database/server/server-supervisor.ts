@@ -88,7 +88,9 @@ export class ServerSupervisor {
   async stop(within: number, hurry: AbortSignal): Promise<void> {
     const { process } = this.#parts;
     await this.#starting?.catch(() => undefined);
-    if (isRunning(process.life)) process.signal('SIGTERM');
+    // One that still joins a Galera cluster may hang at SIGTERM, and has no writes of its own.
+    const joins = this.#given?.galera !== undefined && process.life?.readyAt === undefined;
+    if (isRunning(process.life)) process.signal(joins ? 'SIGKILL' : 'SIGTERM');
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(within)]);
     while (isRunning(process.life)) {
       if (limit.aborted) process.signal('SIGKILL');
