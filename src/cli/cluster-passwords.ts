@@ -6,7 +6,13 @@ import { appFromData } from '../app/parse.ts';
 import { migratorUser } from '../database/accounts.ts';
 import { accountsDigest, type AccountFiles } from '../database/agent/account-files.ts';
 import { agentStateSchema } from '../database/agent/agent-state.ts';
-import { endBefore, makeNext, useNext, type FileChanges } from '../database/agent/password-change.ts';
+import {
+  endBefore,
+  keepsCertificate,
+  makeNext,
+  useNext,
+  type FileChanges,
+} from '../database/agent/password-change.ts';
 import { parseConnectionUrl } from '../database/connection-url.ts';
 import { objectPath, RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
 import { databaseServers, namesOf, PORTS } from '../platform/kubernetes/objects/names.ts';
@@ -85,9 +91,9 @@ class ClusterPasswords implements ChangingPasswords {
   /** The certificate first: a server that has the accounts as they are then has it, too. */
   async #change(next: (files: AccountFiles) => FileChanges): Promise<void> {
     const { certificate, database } = namesOf(this.#app.name);
-    // Servers of a Galera cluster read only once whom they trust.
-    const keepsCertificate = this.#app.database?.topology === 'galera';
-    for (const name of keepsCertificate ? [database] : [certificate, database]) {
+    for (const name of keepsCertificate(this.#app.database?.topology)
+      ? [database]
+      : [certificate, database]) {
       const changes = Object.entries(next(await this.#read(name)));
       if (changes.length > 0) await this.#write(name, changes);
     }

@@ -5,10 +5,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationError } from '../app/failure.ts';
 import { adminUser } from '../database/accounts.ts';
 import { BEFORE, NEXT, type AccountFiles } from '../database/agent/account-files.ts';
-import { endBefore, makeNext, useNext, type FileChanges } from '../database/agent/password-change.ts';
+import {
+  endBefore,
+  keepsCertificate,
+  makeNext,
+  useNext,
+  type FileChanges,
+} from '../database/agent/password-change.ts';
 import { connectionUrl } from '../database/connection-url.ts';
 import { GROUP_CERTIFICATE } from '../database/galera/group-certificate.ts';
-import { probeDatabase } from '../database/probe.ts';
+import { probeDatabase, type DatabaseAnswer } from '../database/probe.ts';
 import { writeFileSafely } from '../platform/json-file.ts';
 import { isDatabaseServer } from '../platform/machine/process-record.ts';
 import type { StateFolder } from '../platform/machine/state-folder.ts';
@@ -22,8 +28,7 @@ const LOOK_INTERVAL = 100;
 
 export interface PasswordsPlace {
   readonly state: StateFolder;
-  /** Servers of a Galera cluster read only once whom they trust. */
-  readonly keepsCertificate: boolean;
+  readonly topology: string;
   readonly signal: AbortSignal;
 }
 
@@ -37,7 +42,7 @@ export class MachinePasswords implements ChangingPasswords {
   async begin(): Promise<void> {
     await this.#write(makeNext(await this.#files()));
     const next = (await this.#files())[NEXT + adminUser];
-    if (next !== undefined) await this.#everyServer((letsIn) => letsIn, next);
+    if (next !== undefined) await this.#everyServer(({ answers }) => answers, next);
   }
 
   async use(): Promise<void> {
@@ -47,7 +52,7 @@ export class MachinePasswords implements ChangingPasswords {
   async end(): Promise<void> {
     const before = (await this.#files())[BEFORE + adminUser];
     await this.#write(endBefore(await this.#files()));
-    if (before !== undefined) await this.#everyServer((letsIn) => !letsIn, before);
+    if (before !== undefined) await this.#everyServer((answer) => !answer.answers && answer.refused, before);
   }
 
   get #folder(): string {
@@ -55,9 +60,9 @@ export class MachinePasswords implements ChangingPasswords {
   }
 
   async #files(): Promise<AccountFiles> {
-    const { keepsCertificate } = this.#place;
+    const { topology } = this.#place;
     const all = await readdir(this.#folder);
-    const names = all.filter((name) => !(keepsCertificate && name === GROUP_CERTIFICATE));
+    const names = all.filter((name) => !(keepsCertificate(topology) && name === GROUP_CERTIFICATE));
     const read = async (name: string): Promise<[string, string]> => [
       name,
       await readFile(join(this.#folder, name), 'utf8'),
@@ -73,7 +78,7 @@ export class MachinePasswords implements ChangingPasswords {
   }
 
   /** The administrator's password is the last that a server changes. */
-  async #everyServer(isSo: (letsIn: boolean) => boolean, password: string): Promise<void> {
+  async #everyServer(isSo: (answer: DatabaseAnswer) => boolean, password: string): Promise<void> {
     const limit = AbortSignal.any([this.#place.signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
     for (;;) {
       const records = (await survivors(this.#place.state)).map(({ record }) => record);
@@ -82,8 +87,7 @@ export class MachinePasswords implements ChangingPasswords {
           .filter(({ id }) => isDatabaseServer(id))
           .map(async ({ id, host, port }) => {
             const url = connectionUrl({ user: adminUser, password, host, port });
-            const { answers } = await probeDatabase(url, ANSWER_TIMEOUT, limit);
-            return isSo(answers) ? [] : [id];
+            return isSo(await probeDatabase(url, ANSWER_TIMEOUT, limit)) ? [] : [id];
           }),
       );
       if (late.flat().length === 0) return;

@@ -84,7 +84,7 @@ async function passwordsOf(
   const { state } = await placeOf(options, context);
   return new MachinePasswords({
     state,
-    keepsCertificate: topology === 'galera',
+    topology,
     signal: context.interrupted,
   });
 }

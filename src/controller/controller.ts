@@ -15,6 +15,7 @@ import {
   type SettingsStore,
 } from '../platform/platform.ts';
 import { describeStep, partOf, type AdmitStep, type MachineStep } from '../platform/step.ts';
+import { askedService, requireWithinBounds } from '../scaling/asked-service.ts';
 import type { Explanation } from '../routing/explain.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import { closedWay } from './contract.ts';
@@ -95,7 +96,8 @@ export class Controller<P extends Prepared> {
   /** Sets numbers of instances by service: all of them, or none when one is not possible. */
   async scale(counts: Readonly<Record<string, number>>): Promise<void> {
     await this.#inTurn(async () => {
-      for (const [service, count] of Object.entries(counts)) this.#requirePossible(service, count);
+      for (const [service, count] of Object.entries(counts))
+        requireWithinBounds(this.#known().app, service, count);
       await this.#saveSettings({ ...this.#settings, scale: { ...this.#settings.scale, ...counts } });
     });
   }
@@ -107,18 +109,10 @@ export class Controller<P extends Prepared> {
     if (closed !== undefined) throw new UserError(closed);
   }
 
-  #requirePossible(service: string, count: number): void {
-    const { min, max } = this.#service(service).instances;
-    if (count < min || count > max)
-      throw new UserError(
-        `${service} can have ${min} to ${max} instances; change "instances" in the file for ${count}`,
-      );
-  }
-
   /** Replaces every instance of a service by a new one, a new one first. */
   async restart(service: string): Promise<void> {
     await this.#inTurn(async () => {
-      const { name } = this.#service(service);
+      const { name } = askedService(this.#known().app, service);
       const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
       const wanted = await this.#platform.prepare(this.#known().app, restarts);
       const inForce = this.#inForce && (await this.#prepareAgain(this.#inForce, restarts));
@@ -304,13 +298,6 @@ export class Controller<P extends Prepared> {
     if (this.#wanted === undefined)
       throw new UserError('the application is still starting; try again in a moment');
     return this.#wanted;
-  }
-
-  #service(name: string): App['services'][number] {
-    const { services } = this.#known().app;
-    const found = services.find((service) => service.name === name);
-    if (found !== undefined) return found;
-    throw new UserError(`there is no service "${name}"; there are ${services.map((s) => s.name).join(', ')}`);
   }
 
   #emit(part: string, kind: ControllerEvent['kind'], text: string): void {

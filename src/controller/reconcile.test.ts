@@ -246,6 +246,22 @@ test('a table that is deleted while no instance is ready goes on with a later ep
   assert.ok(epoch() > before, 'routers follow no other');
 });
 
+test('another name of the database is refused, and everything stays as it is', async () => {
+  const simulation = await installed();
+  const before = simulation.state();
+  simulation.want({ ...specOf(FIRST), database: { topology: 'single', name: 'other' } });
+  await simulation.settle();
+  assert.match(simulation.condition('Ready')?.message ?? '', /Write database\.name: shop/);
+  assert.deepEqual(simulation.state(), before);
+});
+
+test('an installation starts the processes of the ledger once', async () => {
+  const simulation = new Simulation();
+  simulation.want({ ...specOf(FIRST), ledger: { store: 'database' } });
+  await simulation.settle();
+  assert.equal(simulation.deployment('ledger').metadata.generation, 1);
+});
+
 // What is wrong must be caught: controllers that do what they should not.
 
 test('without preconditions on versions, a controller that was frozen changes secrets', async () => {

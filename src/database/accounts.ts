@@ -84,6 +84,9 @@ export function serviceOf(user: string): string {
 /** From where the migrator and the services may log in, as MariaDB writes hosts. The administrator is at the server itself. */
 export type AccountHosts = readonly string[];
 
+/** How much randomness a password has that Holdfast makes. */
+export const PASSWORD_BYTES = 24;
+
 /** Drills make it for what they write, and remove it. */
 export const DRILL_SCHEMA = 'holdfast_drill';
 

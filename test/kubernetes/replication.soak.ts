@@ -108,6 +108,15 @@ describe('a database with several servers', () => {
       assert.equal(order.at(-1)?.name, last);
     }));
 
+  it('gets one server more, and does without it again', (t) =>
+    under(t, async () => {
+      for (const instances of [SERVERS + 1, SERVERS]) {
+        await app.apply({ ...REPLICATION, instances });
+        await app.ready();
+        await app.well(instances);
+      }
+    }));
+
   it('gets other passwords and another certificate while clients write', async (t) => {
     const before = await app.secrets();
     const since = performance.now();

@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { probeDatabase } from '../../src/database/probe.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
@@ -88,4 +89,55 @@ test('the servers of a database become more and fewer, replicas, a Galera cluste
     [],
     'what was acknowledged is there',
   );
+});
+
+test('fewer servers never leave the latest data behind, and a service that is gone loses its account', async () => {
+  const more = `  more: { run: "${services.counter}", instances: { min: 1 } }\n`;
+  await using app = await AppFolder.create(
+    file('topology: replication, instances: 3').replace('database:', `${more}routes: { /: web }\ndatabase:`),
+  );
+  const isWhole = async (): Promise<boolean> =>
+    (await app.status()).database.members?.every(({ state }) => state === 'ready') === true &&
+    (await app.run(['database', 'status'])).code === 0;
+  const upWithThird = async (): Promise<void> => {
+    await app.must('up', '--detach');
+    await eventually('all servers work', isWhole);
+    const { members = [] } = (await app.status()).database;
+    if (members.at(-1)?.role !== 'primary') await app.must('database', 'switchover', '--to', 'database-3');
+    await eventually('all servers work again', isWhole);
+  };
+  await upWithThird();
+  await ask(app, 'CREATE TABLE item (id INT PRIMARY KEY) SELECT 1 AS id');
+  const url = (await app.must('database', 'url', '--login', 'more')).stdout.trim();
+  await app.edit(more, '');
+  await app.must('up');
+  await eventually('its account is refused', async () => {
+    const answer = await probeDatabase(url, 5_000, new AbortController().signal);
+    return !answer.answers && answer.refused;
+  });
+
+  await app.must('down');
+  await app.edit('instances: 3', 'instances: 2');
+  const { code, stderr } = await app.run(['up', '--detach']);
+  assert.deepEqual([code, /database-3 has the latest data/.test(stderr)], [2, true], stderr);
+
+  await app.edit('instances: 2', 'instances: 3');
+  await upWithThird();
+  const before = app.pids();
+  await app.edit('instances: 3', 'instances: 2');
+  await app.must('up');
+  const isReplaced = (id: string): boolean => app.pids()[id] !== before[id];
+  await eventually(
+    'two go on',
+    async () => ['database', 'database-2', 'database-3'].every(isReplaced) && isWhole(),
+  );
+  assert.equal((await ask(app, 'SELECT id FROM item')).length, 1);
+});
+
+test('a single server that runs gets the memory that its file says', async () => {
+  await using app = await AppFolder.create(file('topology: single'));
+  await app.must('up', '--detach');
+  await app.edit('32Mi', '64Mi');
+  await app.must('up');
+  assert.equal((await ask(app, 'SELECT @@innodb_buffer_pool_size AS size'))[0]?.['size'], 64 * 2 ** 20);
 });

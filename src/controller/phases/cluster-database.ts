@@ -1,7 +1,7 @@
 import type { DatabaseTrial } from '../../platform/observation.ts';
 import type { ObjectStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
-import { planObjects } from './objects.ts';
+import { lacksSecrets, planObjects } from './objects.ts';
 
 /**
  * The objects of the database are there, and it answers. One that runs is not ended before it is known that the next one can
@@ -15,7 +15,8 @@ export function planClusterDatabase(input: PhaseInput): PhasePlan<ObjectStep> {
   const { steps, waiting } = planObjects(
     'database',
     input,
-    (object) => object.kind === 'StatefulSet' && !(isTried && isFree),
+    ({ kind }) =>
+      (kind === 'StatefulSet' && !(isTried && isFree)) || (kind === 'Deployment' && lacksSecrets(input)),
   );
   const servers = [held, changing].flatMap((reason) =>
     reason === undefined ? [] : [{ part: 'database', reason }],

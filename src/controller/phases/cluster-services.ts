@@ -8,7 +8,7 @@ import type { InstanceObservation, InstanceState, RolloutObservation } from '../
 import type { ObjectStep } from '../../platform/step.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
-import { planObjects } from './objects.ts';
+import { lacksSecrets, planObjects } from './objects.ts';
 
 export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
   const { wanted, inForce = wanted } = input.desired;
@@ -31,13 +31,6 @@ export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
  */
 function isStillOfUse(kind: string, { desired: { inForce, accepted } }: PhaseInput): boolean {
   return inForce !== accepted && kind !== 'HorizontalPodAutoscaler';
-}
-
-/** Instances are made from what is in the Secrets: from others they would be replaced at once. */
-function lacksSecrets({ observed }: PhaseInput): boolean {
-  return (observed.objects ?? []).some(
-    ({ kind, state }) => kind === 'Secret' && (state === 'missing' || state === 'different'),
-  );
 }
 
 /**

@@ -33,3 +33,10 @@ function reasonOf(difference: string | undefined): string {
   if (difference === undefined || difference.startsWith('metadata.annotations.')) return 'it is outdated';
   return difference.includes(' ') ? difference : `${difference} differs`;
 }
+
+/** Pods are made from what is in the Secrets: from others they would be replaced at once. */
+export function lacksSecrets({ observed }: PhaseInput): boolean {
+  return (observed.objects ?? []).some(
+    ({ kind, state }) => kind === 'Secret' && (state === 'missing' || state === 'different'),
+  );
+}

@@ -257,8 +257,13 @@ export class AgentMember {
   }
 
   async state(): Promise<MemberState> {
-    const { topology: wanted } = this.#parts.membership;
-    return { ...(await this.#member.state()), topology: this.#topology, wanted };
+    const { topology: wanted, members } = this.#parts.membership;
+    return {
+      ...(await this.#member.state()),
+      topology: this.#topology,
+      wanted,
+      knows: members.map(({ id }) => id),
+    };
   }
 
   /** Another member proves by its account that it is one, and by the certificate, if it has it. */

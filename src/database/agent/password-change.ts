@@ -4,13 +4,17 @@
  * still use holds at any moment, so a change can be broken off anywhere and gone on with. Pure but for the new values.
  */
 import { randomBytes } from 'node:crypto';
+import { PASSWORD_BYTES } from '../accounts.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../galera/group-certificate.ts';
 import { accountNames, BEFORE, NEXT, type AccountFiles } from './account-files.ts';
 
 /** To be written one after the other; null: removed. */
 export type FileChanges = Readonly<Record<string, string | null>>;
 
-const PASSWORD_BYTES = 24;
+/** Servers of a Galera cluster read only once whom they trust. */
+export function keepsCertificate(topology: string | undefined): boolean {
+  return topology === 'galera';
+}
 
 /** Those that are to come, unless a change is under way already. */
 export function makeNext(files: AccountFiles): FileChanges {

@@ -47,6 +47,8 @@ export interface MemberState {
   /** How it copies the others now, and how it is to. */
   readonly topology?: SeveralServers;
   readonly wanted?: SeveralServers;
+  /** The ids of the members that it was told of at its start. */
+  readonly knows?: readonly string[];
 }
 
 export interface GaleraState {

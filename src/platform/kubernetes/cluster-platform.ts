@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/model.ts';
 import { makeGroupCertificate } from '../../database/galera/group-certificate.ts';
+import { requireSameName } from '../../database/same-name.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { HISTORY_KEY } from '../../routing/published-structure.ts';
 import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
@@ -39,7 +40,7 @@ import { routingStructure } from './objects/routing-structure.ts';
 import type { AppObject, ConfigMap, Deployment, Secret } from './observe/kinds.ts';
 import type { DatabaseTurns } from './database-turns.ts';
 import { observeApplication } from './observe/observe-application.ts';
-import { presentMembers } from './observe/observe-members.ts';
+import { databaseNameIn, presentMembers } from './observe/observe-members.ts';
 import type { AskRouters } from './router-states.ts';
 import type { LoadLooks } from '../../scaling/load-looks.ts';
 
@@ -101,6 +102,8 @@ export class ClusterPlatform {
   prepare(app: App): ClusterPrepared {
     const known = this.#prepared.get(app);
     if (known !== undefined) return known;
+    if (app.database !== undefined && app.database.topology !== 'external')
+      requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
     const around = this.#surroundings();
     const objects = [...foundation(app, around), ...serviceLayer(app, around), ...routerLayer(app, around)];
     const prepared = {

@@ -57,7 +57,7 @@ export class MachineDatabase {
     this.#members = new MachineMembers(parts, onChange, this.#end.signal);
   }
 
-  observe(prepared: PreparedDatabase): DatabaseObservation {
+  async observe(prepared: PreparedDatabase): Promise<DatabaseObservation> {
     if (!isDeepStrictEqual(prepared, this.#prepared)) {
       this.#prepared = prepared;
       for (const server of this.#servers.values()) server.change();
@@ -70,7 +70,7 @@ export class MachineDatabase {
         this.#elsewhere ??= this.#watchElsewhere();
         return { ...this.#elsewhere.state, address: prepared.address };
       case 'single':
-        if (this.#members.isRunning) return databaseOf([absent(prepared.port)]);
+        if (this.#members.isRunning || this.#isOutdated()) return databaseOf([absent(prepared.port)]);
         return databaseOf([...this.#servers].map(([id, server]) => this.#member(id, server, prepared.port)));
       case 'replication':
       case 'galera':
@@ -87,7 +87,19 @@ export class MachineDatabase {
     // What is written from now on no other server has, whatever was agreed on when there were several.
     await rm(leaseFolder(this.#state), { recursive: true, force: true });
     await rm(historyFile(this.#state.database), { force: true });
+    if (this.#isOutdated()) await this.#servers.get(id)?.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
     await this.#servers.get(id)?.start();
+  }
+
+  /** What the only server can take up by a start alone. */
+  #template(): string {
+    return 'memory' in this.#prepared ? `single-${this.#prepared.memory}` : '';
+  }
+
+  /** It is not known with what an earlier version has started the server, so that one runs on. */
+  #isOutdated(): boolean {
+    const { template = this.#template() } = this.#table.get(DATABASE) ?? {};
+    return this.#table.isRunning(DATABASE) && template !== this.#template();
   }
 
   /** Ends the servers cleanly; by force after a minute or once `hurry` is aborted. */
@@ -104,7 +116,7 @@ export class MachineDatabase {
   #supervisor(id: string, parts: DatabaseParts): ServerSupervisor {
     const { state, searchPath } = parts;
     return new ServerSupervisor({
-      process: recordedServer(id, parts),
+      process: recordedServer(id, parts, () => this.#template()),
       place: { folder: state.database, socketPath: join(state.sockets, `${id}.sock`), searchPath },
       wanted: () => this.#wanted(),
       clock: Date.now,
@@ -139,13 +151,17 @@ export class MachineDatabase {
   }
 }
 
-/** The only server, as long as there are several. */
+/** The only server, as long as others run in its place. */
 function absent(port: number): DatabaseMember {
   return { id: DATABASE, role: 'primary', state: 'absent', address: `${HOST}:${port}` };
 }
 
 /** It outlives the controller, and the next one finds it by its record. */
-function recordedServer(id: string, { table, state, searchPath }: DatabaseParts): ServerProcess {
+function recordedServer(
+  id: string,
+  { table, state, searchPath }: DatabaseParts,
+  template: () => string,
+): ServerProcess {
   return {
     get life() {
       const record = table.get(id);
@@ -154,7 +170,7 @@ function recordedServer(id: string, { table, state, searchPath }: DatabaseParts)
     async start({ program, args, port }) {
       const taken = endedUnheard(table.get(id)) ? await takenPort(HOST, [port]) : undefined;
       if (taken !== undefined) throw new PreparationOutdated(`${taken}; the database gets another one`);
-      const about = { id, role: 'primary', host: HOST, port } as const;
+      const about = { id, role: 'primary', host: HOST, port, template: template() } as const;
       const output = logFile(state.logs, id);
       await table.start(about, { program, args, env: { PATH: searchPath }, cwd: state.database, output });
     },

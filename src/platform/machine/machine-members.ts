@@ -14,6 +14,7 @@ import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
+import { nextToReplace } from '../../database/replication/next-to-replace.ts';
 import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
@@ -51,6 +52,8 @@ export class MachineMembers {
   readonly #signal: AbortSignal;
   readonly #watches = new Map<string, ServerWatch>();
   readonly #states = new Map<string, MemberState>();
+  /** Of the others it is not known yet whether they work. */
+  readonly #asked = new Set<string>();
   #prepared: PreparedMembers | undefined;
 
   constructor(parts: DatabaseParts, onChange: () => void, signal: AbortSignal) {
@@ -59,13 +62,13 @@ export class MachineMembers {
     this.#signal = signal;
   }
 
-  observe(prepared: PreparedMembers): DatabaseObservation {
+  async observe(prepared: PreparedMembers): Promise<DatabaseObservation> {
     this.#prepared = prepared;
     const members = prepared.members.map((member) => this.#member(member));
     const { table } = this.#parts;
     const missing = [
       ...(table.isRunning(DATABASE_PROXY) ? [] : [DATABASE_PROXY]),
-      ...this.#outdated(prepared, members),
+      ...(await this.#outdated(prepared, members)),
     ];
     // While there is no primary, what is wrong with the others is why.
     const problem = members.find((member) => member.problem !== undefined)?.problem;
@@ -83,27 +86,30 @@ export class MachineMembers {
     return members.some(({ id }) => (this.#states.get(id)?.topology ?? topology) !== topology);
   }
 
-  /**
-   * Those that know other members than there are to be, and those that are to be no more: one at a time, while all others are well,
-   * and the primary last.
-   */
-  #outdated(prepared: PreparedMembers, members: readonly DatabaseMember[]): string[] {
-    const { table } = this.#parts;
-    const isOld = (id: string): boolean =>
-      table.isRunning(id) && table.get(id)?.template !== templateOf(id, prepared);
-    const isWanted = (id: string): boolean => id === DATABASE_PROXY || members.some((one) => one.id === id);
-    const old = [
-      ...table
-        .all()
-        .flatMap(({ id }) => (this.#isAgent(id) && !isWanted(id) ? [{ id, role: 'replica' }] : [])),
-      ...members.filter(({ id }) => isOld(id)),
-      ...(isOld(DATABASE_PROXY) ? [{ id: DATABASE_PROXY, role: 'replica' }] : []),
+  /** The next process to be ended or started anew. Servers that are to be no more go first: those that are started anew don't know them. */
+  async #outdated(prepared: PreparedMembers, members: readonly DatabaseMember[]): Promise<string[]> {
+    const { table, state: folder } = this.#parts;
+    const wanted = [{ id: DATABASE_PROXY, state: 'ready' }, ...members];
+    const surplus = table.all().filter(({ id }) => this.#isAgent(id) && wanted.every((one) => one.id !== id));
+    const all = [
+      ...surplus.map(({ id }) => ({ id, isReady: true, isOutdated: true })),
+      ...wanted.map(({ id, state }) => ({
+        id,
+        isReady: state === 'ready',
+        isNew: this.#isNew(id),
+        isOutdated: surplus.length === 0 && this.#isAgent(id) && !this.#isCurrent(id, prepared),
+      })),
     ];
-    const next = old.find(({ role }) => role === 'replica') ?? old[0];
-    // A new one gets its data from those that know of it, so it can't be waited for.
-    const isNew = (id: string): boolean => !existsSync(serverPaths(this.#folder(id)).data);
-    const areWell = members.every(({ id, state }) => id === next?.id || state === 'ready' || isNew(id));
-    return next !== undefined && areWell ? [next.id] : [];
+    const areKnown = members.every(({ id }) => this.#asked.has(id));
+    if (!areKnown || !all.some(({ isOutdated }) => isOutdated)) return [];
+    const next = nextToReplace(all, await new FileLeaseStore(leaseFolder(folder)).read());
+    return next === undefined ? [] : [next];
+  }
+
+  /** A primary of an earlier version does not tell whom it knows: then whoever has no data is new. */
+  #isNew(id: string): boolean {
+    const { knows } = [...this.#states.values()].find(({ role }) => role === 'primary') ?? {};
+    return !(knows?.includes(id) ?? existsSync(serverPaths(this.#folder(id)).data));
   }
 
   async start(id: string): Promise<void> {
@@ -113,6 +119,7 @@ export class MachineMembers {
     if (this.#parts.table.isRunning(id)) await this.#end(id, this.#signal);
     if (id === DATABASE_PROXY) return this.#startProxy(prepared);
     const member = prepared.members.find((candidate) => candidate.id === id);
+    this.#watches.get(id)?.beginAnew();
     if (member !== undefined) await this.#startAgent(member, prepared);
   }
 
@@ -191,7 +198,10 @@ export class MachineMembers {
   /** An agent tells how its server is, and what it is. */
   async #ask(id: string): Promise<ServerState | undefined> {
     const member = this.#prepared?.members.find((candidate) => candidate.id === id);
-    if (member === undefined || !this.#isAgent(id)) return { state: 'unready' };
+    if (member === undefined || !this.#isAgent(id)) {
+      this.#states.delete(id);
+      return { state: 'unready' };
+    }
     const before = this.#states.get(id)?.role;
     try {
       const url = `http://${HOST}:${member.agentPort}/member`;
@@ -204,6 +214,8 @@ export class MachineMembers {
     } catch {
       this.#states.delete(id);
       return { state: 'unready' };
+    } finally {
+      this.#asked.add(id);
     }
   }
 

@@ -21,6 +21,7 @@ import { MachineMigrations } from './machine-migrations.ts';
 import { MIGRATIONS } from './migration-command.ts';
 import { MachineRouter } from './machine-router.ts';
 import { prepare, type MachinePrepared } from './prepared.ts';
+import { removeAccount } from './prepared-database.ts';
 import { ProcessTable } from './process-table.ts';
 import type { StateFolder } from './state-folder.ts';
 import { TableFiles } from './table-files.ts';
@@ -130,7 +131,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
       now,
       instances,
       ...defined({ ledger, load }),
-      database: this.#database.observe(wanted.database),
+      database: await this.#database.observe(wanted.database),
       migrations: this.#migrations.observe(wanted),
       router,
       processors: availableParallelism(),
@@ -164,7 +165,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
       case 'kill-instance':
         return this.#instances.kill(step.id);
       case 'forget-instance':
-        return this.#instances.forget(step.id);
+        return this.#forget(step.id, [wanted.app, current.app]);
       case 'start-ledger':
         return this.#ledger.start(current.ledger);
       case 'stop-ledger':
@@ -258,6 +259,16 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   }
 
   /** The router lets go of it before it is told to end, so that no request meets a closed door. */
+  /** The account of a service that no file has any more goes with its last instance. */
+  async #forget(id: string, apps: readonly App[]): Promise<void> {
+    const { service } = this.#table.get(id) ?? {};
+    const isUsed =
+      apps.some(({ services }) => services.some(({ name }) => name === service)) ||
+      this.#table.all().some((other) => other.service === service && this.#table.isRunning(other.id));
+    if (service !== undefined && !isUsed) await removeAccount(this.#place.state, service);
+    await this.#instances.forget(id);
+  }
+
   async #stop({ id, reason, failure }: Extract<MachineStep, { kind: 'stop-instance' }>): Promise<void> {
     const { service, port } = this.#instances.record(id);
     await this.#instances.markStopping(id, reason, failure);

@@ -111,10 +111,14 @@ export class MachineSessions {
     await Promise.allSettled(released);
   }
 
+  /** Parts of the database have a second port, too. */
   #records(): ProcessRecord[] {
     return this.#parts.table
       .all()
-      .filter(({ sessionPort, exitedAt }) => sessionPort !== undefined && exitedAt === undefined);
+      .filter(
+        ({ service, sessionPort, exitedAt }) =>
+          service !== undefined && sessionPort !== undefined && exitedAt === undefined,
+      );
   }
 
   async #listened(record: ProcessRecord): Promise<Listened> {

@@ -1,5 +1,6 @@
 /** What the database of an application comes to on this machine: its servers with their ports, accounts, and URLs for the services. */
 import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hostAndPort } from '../../app/host-and-port.ts';
 import { UserError } from '../../app/failure.ts';
@@ -8,17 +9,21 @@ import {
   adminUser,
   heartbeatUser,
   migratorUser,
+  PASSWORD_BYTES,
   replicaUser,
   serviceUser,
   type Account,
   type DatabaseAccounts,
 } from '../../database/accounts.ts';
+import { BEFORE, NEXT } from '../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../database/galera/group-certificate.ts';
 import { requireGalera } from '../../database/galera/provider.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
-import { topologyOf, type Lease } from '../../database/replication/lease.ts';
+import { NO_LEASE, topologyOf, type Lease } from '../../database/replication/lease.ts';
+import { leaseVerdict } from '../../database/replication/lease-verdict.ts';
+import { requireSameName } from '../../database/same-name.ts';
 import { readIfThere, writeFileSafely } from '../json-file.ts';
 import { requireProgram } from '../programs.ts';
 import type { Surroundings } from './environment.ts';
@@ -31,7 +36,6 @@ import { generatedSecret, generatedValue } from './secret-store.ts';
 import { leaseFolder, type StateFolder } from './state-folder.ts';
 
 const HOST = '127.0.0.1';
-const PASSWORD_BYTES = 24;
 
 export interface DatabaseForServices {
   readonly database: PreparedDatabase;
@@ -57,6 +61,7 @@ export async function prepareDatabase(preparation: DatabasePreparation): Promise
   if (app.database.topology === 'external') return externalDatabase(app, app.database, around);
   requireServer(around, app.database);
   await keepDatabaseName(around.state, app.database.name);
+  if (!runs(table)) await refuseOlderData(around.state, app.database);
   return app.database.topology === 'single'
     ? singleServer(preparation, app.database)
     : severalServers(preparation, app.database);
@@ -85,7 +90,6 @@ async function singleServer(
   { app, around, ports, table }: DatabasePreparation,
   own: OwnDatabase,
 ): Promise<DatabaseForServices> {
-  if (!runs(table)) await refuseOlderData(around.state);
   const accounts = await accountsOf(app, own, around.state);
   const port = await portOf(DATABASE, 'port', { ports, table });
   return {
@@ -95,15 +99,16 @@ async function singleServer(
   };
 }
 
-/** Of several servers the first one goes on alone. While they run, it gets the latest writes; then another one may have them. */
-async function refuseOlderData(state: StateFolder): Promise<void> {
-  if (!existsSync(leaseFolder(state))) return;
-  const { primary } = await new FileLeaseStore(leaseFolder(state)).read();
-  if (primary === null || primary === DATABASE) return;
-  throw new UserError(
-    `database.topology: ${primary} has the latest data, and only ${DATABASE} can go on alone. Bring the application up ` +
-      `with the topology that it had, and change it while the servers run.`,
-  );
+/** While the servers run, one that stays gets the latest writes. Once they have ended, one that is to go may have them. */
+async function refuseOlderData(state: StateFolder, own: OwnDatabase): Promise<void> {
+  const facts = { wanted: serverIds(own), running: 'none', present: [], replicas: 0 } as const;
+  const { problem } = leaseVerdict({ ...facts, lease: await leaseIn(state) });
+  if (problem !== undefined) throw new UserError(`${problem}. Then change the file while the servers run.`);
+}
+
+function serverIds({ topology, instances }: OwnDatabase): string[] {
+  const length = topology === 'single' ? 1 : instances;
+  return Array.from({ length }, (_, index) => (index === 0 ? DATABASE : `${DATABASE}-${index + 1}`));
 }
 
 /** Services get the addresses of the proxy, which stay whoever the primary is. */
@@ -112,10 +117,9 @@ async function severalServers(
   own: OwnDatabase,
 ): Promise<DatabaseForServices> {
   const kept = { ports, table };
-  const isCluster = own.topology === 'galera' || (await copyEachOther(around.state)) === 'galera';
+  const isCluster = own.topology === 'galera' || topologyOf(await leaseIn(around.state)) === 'galera';
   const members: MemberSettings[] = [];
-  for (let ordinal = 1; ordinal <= own.instances; ordinal += 1) {
-    const id = ordinal === 1 ? DATABASE : `${DATABASE}-${ordinal}`;
+  for (const id of serverIds(own)) {
     const port = await portOf(id, 'port', kept);
     const agentPort = await portOf(id, 'sessionPort', kept);
     const identity = join(around.state.database, `${id}.identity`);
@@ -147,10 +151,10 @@ async function severalServers(
   };
 }
 
-/** How the servers that are here do it, be they running or not. */
-async function copyEachOther(state: StateFolder): Promise<Lease['topology']> {
+/** Of the servers that are here, be they running or not. */
+async function leaseIn(state: StateFolder): Promise<Lease> {
   const folder = leaseFolder(state);
-  return existsSync(folder) ? topologyOf(await new FileLeaseStore(folder).read()) : null;
+  return existsSync(folder) ? new FileLeaseStore(folder).read() : NO_LEASE;
 }
 
 async function accountsOf(app: App, { name }: OwnDatabase, state: StateFolder): Promise<DatabaseAccounts> {
@@ -163,6 +167,12 @@ async function accountsOf(app: App, { name }: OwnDatabase, state: StateFolder): 
 
 async function account(state: StateFolder, user: string): Promise<Account> {
   return { user, password: await generatedSecret(state, `database/${user}`, PASSWORD_BYTES) };
+}
+
+/** Several servers have an account for each file with a password. */
+export async function removeAccount({ generated }: StateFolder, service: string): Promise<void> {
+  for (const prefix of [NEXT, BEFORE, ''])
+    await rm(join(generated, 'database', prefix + serviceUser(service)), { force: true });
 }
 
 /** What runs keeps its ports. */
@@ -200,16 +210,11 @@ function urlOf({ database }: DatabaseAccounts, login: Account, port: number): st
   return connectionUrl({ ...login, host: HOST, port, database });
 }
 
-/** The data is in a database of the name it was made under: another name would show an empty one. */
 async function keepDatabaseName(state: StateFolder, name: string): Promise<void> {
   const file = join(state.database, 'name');
   const kept = (await readIfThere(file))?.trim();
   if (kept === undefined) return writeFileSafely(file, `${name}\n`);
-  if (kept !== name)
-    throw new UserError(
-      `database.name: the data here is in the database "${kept}", and the file asks for "${name}" ` +
-        `(without database.name it is the application's name). Write database.name: ${kept} to keep working on it.`,
-    );
+  requireSameName(kept, name);
 }
 
 function runs(table: ProcessTable): boolean {

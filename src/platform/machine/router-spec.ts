@@ -1,7 +1,7 @@
 /** What the router is told of a prepared application and its instances. Pure. */
 import { defined } from '../../app/defined.ts';
-import { listeningServices } from '../../app/listening-services.ts';
 import type { App } from '../../app/model.ts';
+import { backendsOf } from '../../routing/app-backends.ts';
 import { isProxied } from '../../routing/load-balancer.ts';
 import type { RouterSpec, ServerSpec } from '../../routing/router-spec.ts';
 import type { InstanceObservation } from '../observation.ts';
@@ -26,18 +26,9 @@ export function routerSpec(
     ...defined({ trustedProxies: app.router.trustedProxies }),
     isProxied: isProxied(app.router),
     routes: app.routes,
-    backends: listeningServices(app).map((service) => ({
-      service: service.name,
-      readyPath: service.health.ready,
-      ...defined({ checkMs: service.health.timeout }),
-      ...(service.stateful && {
-        stateful: {
-          key: service.stateful.key,
-          idleMs: service.stateful.idle,
-          ...(service.stateful.handoff ? { pins: false } : {}),
-        },
-      }),
-      servers: instances.filter((i) => i.service === service.name).flatMap(serverSpec),
+    backends: backendsOf(app).map((backend) => ({
+      ...backend,
+      servers: instances.filter((i) => i.service === backend.service).flatMap(serverSpec),
     })),
   };
 }

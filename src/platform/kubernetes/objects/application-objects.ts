@@ -13,7 +13,7 @@ import type { Images } from './pod-parts.ts';
 import { routerObjects } from './router-objects.ts';
 import { routingStructure } from './routing-structure.ts';
 import { secretObjects } from './secrets.ts';
-import { secretsOf } from './service-environment.ts';
+import { MIGRATOR_KEY, secretsOf, urlSource, type SecretKey } from './service-environment.ts';
 import { serviceObjects, templateOf, type ServiceInput } from './service-objects.ts';
 
 /** What the objects depend on besides the application itself. */
@@ -41,7 +41,8 @@ export interface Surroundings {
 /** Objects of the database, the ledger and the secrets. @throws UserError for what the file names and the cluster lacks */
 export function foundation(app: App, around: Surroundings): WantedObject[] {
   const input = { app, ...around };
-  return [...secretObjects(input), ...databaseObjects(input), ...ledgerObjects(input)];
+  const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], around));
+  return [...secretObjects(input), ...databaseObjects(input), ...ledgerObjects({ ...input, revision })];
 }
 
 /** Objects of the services. */
@@ -79,7 +80,7 @@ function inputOf(app: App, service: Service, around: Surroundings): ServiceInput
     count: around.count(service),
     exists: around.deployed(service.name) !== undefined,
     revision: digest([
-      secretValues(app, service, around),
+      secretValues(secretsOf(app, service), around),
       restarts[service.name] ?? 0,
       ...app.imagePullSecrets,
     ]),
@@ -108,9 +109,9 @@ function object(text: string | undefined): object | undefined {
   }
 }
 
-/** A digest of each secret value of a service's environment: a rotated password starts new instances. */
-function secretValues(app: App, service: Service, { secret }: Surroundings): string[] {
-  return secretsOf(app, service).map(({ secret: name, key }) => {
+/** A digest of each secret value of an environment: a rotated password starts new instances. */
+function secretValues(keys: readonly SecretKey[], { secret }: Surroundings): string[] {
+  return keys.map(({ secret: name, key }) => {
     const value = secret(name)?.data?.[key] ?? '';
     return createHash('sha256').update(`${name} ${key} ${value}`).digest('hex').slice(0, 16);
   });

@@ -1,12 +1,13 @@
 /** The objects of an application's ledger: two processes, of which one numbers entries, and what both need. Pure. */
 import type { App } from '../../../app/model.ts';
 import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
-import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
+import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import {
   httpProbe,
   OWN_SECURITY,
   ownResources,
   POD_SECURITY,
+  pullSecrets,
   spread,
   tolerations,
   type Images,
@@ -19,6 +20,8 @@ export interface LedgerInput {
   readonly namespace: string;
   readonly owner: About['owner'];
   readonly ipv6?: boolean;
+  /** Of the database's URL, which the processes read at their start: another one replaces them. */
+  readonly revision: string;
 }
 
 const PROCESSES = 2;
@@ -28,7 +31,14 @@ const MEBIBYTE = 1024 ** 2;
 const SECRETS = '/var/run/holdfast-ledger';
 
 /** None for an application without a ledger. */
-export function ledgerObjects({ app, images, namespace, owner, ipv6 }: LedgerInput): WantedObject[] {
+export function ledgerObjects({
+  app,
+  images,
+  namespace,
+  owner,
+  ipv6,
+  revision,
+}: LedgerInput): WantedObject[] {
   if (app.ledger === undefined) return [];
   const name = namesOf(app.name).ledger;
   const selector = selectorOf(app.name, 'ledger');
@@ -47,7 +57,10 @@ export function ledgerObjects({ app, images, namespace, owner, ipv6 }: LedgerInp
         revisionHistoryLimit: 3,
         selector: { matchLabels: selector },
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
-        template: { metadata: { labels: about.labels }, spec: pod(app, images, everyAddress(ipv6)) },
+        template: {
+          metadata: { labels: about.labels, annotations: { [ANNOTATIONS.template]: revision } },
+          spec: pod(app, images, everyAddress(ipv6)),
+        },
       },
     }),
     manifest('v1 Service', name, about, {
@@ -86,6 +99,7 @@ function pod(app: App, images: Images, host: string): object {
     serviceAccountName: name,
     automountServiceAccountToken: true,
     enableServiceLinks: false,
+    ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
     tolerations: tolerations(LEAVE_DEAD_NODE),
     topologySpreadConstraints: spread(selectorOf(app.name, 'ledger')),

@@ -1,9 +1,10 @@
 /** What the routers are told of an application: routes and services, not instances. Pure. */
 import { defined } from '../../../app/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
-import type { App, Stateful } from '../../../app/model.ts';
+import type { App } from '../../../app/model.ts';
+import { backendsOf } from '../../../routing/app-backends.ts';
 import { isProxied } from '../../../routing/load-balancer.ts';
-import type { PublishedBackend, PublishedStructure } from '../../../routing/published-structure.ts';
+import type { PublishedStructure } from '../../../routing/published-structure.ts';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
 
@@ -17,20 +18,16 @@ export function routingStructure(app: App, namespace: string): PublishedStructur
     ...defined({ tls, trustedProxies }),
     ...proxied,
     routes: routes.map(({ path, service }) => ({ path, service })),
-    backends: services.map(({ name, health, stateful }) => ({
-      service: name,
-      readyPath: health.ready,
-      ...defined({ checkMs: health.timeout }),
-      ...(stateful && { stateful: publishedState(stateful) }),
-    })),
+    backends: backendsOf(app),
   };
   // Another readiness path is taken up at the next reload: it is not worth one, since until then an answer
   // of 404 says as much.
-  const structure = services.map(({ name, stateful }) => [
+  const structure = services.map(({ name, health, stateful }) => [
     name,
     stateful?.key,
     stateful?.idle,
     ...(stateful?.handoff === true ? ['handoff'] : []),
+    ...(health.timeout === undefined ? [] : [health.timeout]),
   ]);
   const about = [
     content.routes,
@@ -55,9 +52,4 @@ function publishedTls({ name, router }: App, namespace: string): PublishedStruct
   );
   const port = service === 'NodePort' ? (tls.nodePort ?? HTTPS_PORT) : HTTPS_PORT;
   return { secret: tls.secret, redirect: { port, except } };
-}
-
-/** Users of a service that hands sessions over follow the table. */
-function publishedState({ key, idle, handoff }: Stateful): NonNullable<PublishedBackend['stateful']> {
-  return { key, idleMs: idle, ...(handoff ? { pins: false } : {}) };
 }

@@ -10,6 +10,7 @@ import {
   adminUser,
   heartbeatUser,
   migratorUser,
+  PASSWORD_BYTES,
   replicaUser,
   serviceUser,
 } from '../../../database/accounts.ts';
@@ -47,7 +48,6 @@ export interface SecretsInput {
 /** Values by key, in the clear. */
 type Values = Readonly<Record<string, string>>;
 
-const PASSWORD_BYTES = 24;
 const TOKEN_BYTES = 32;
 
 /** @throws UserError when a Secret of the user's is missing or lacks a key */

@@ -52,19 +52,20 @@ export function serviceEnvironment(app: App, service: Service): EnvVar[] {
   const own = Object.entries(service.env).map(([name, source]) =>
     variable(name, source, { app, service: service.name, name }),
   );
-  return [
-    ...own,
+  const hasReadUrl = hasSeveralServers(app.database) && !('DATABASE_READ_URL' in service.env);
+  const given: EnvVar[] = [
     ...(service.isWorker ? [] : ADDRESS),
     { name: 'INSTANCE', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
     ...sessionVariables(service),
     ...(app.database === undefined
       ? []
       : [databaseUrl(app, service.changesSchema ? MIGRATOR_KEY : service.name)]),
-    ...(hasSeveralServers(app.database) ? [readUrl(app, service)] : []),
+    ...(hasReadUrl ? [readUrl(app, service)] : []),
     ...(app.ledger === undefined
       ? []
       : [secretVariable('LEDGER_URL', { secret: namesOf(app.name).ledger, key: LEDGER_URL_KEY })]),
   ];
+  return [...own.filter(({ name }) => given.every((one) => one.name !== name)), ...given];
 }
 
 /** Where services reach each other, HTTP also where users have HTTPS: no certificate has this name. */
@@ -126,12 +127,13 @@ export function migratorEnvironment(app: App): EnvVar[] {
   return [url, secretVariable('REPLICA_URLS', source)];
 }
 
-interface SecretKey {
+export interface SecretKey {
   readonly secret: string;
   readonly key: string;
 }
 
-function urlSource({ name, database }: App, account: string): SecretKey {
+/** Where the URL of an account is kept. */
+export function urlSource({ name, database }: App, account: string): SecretKey {
   if (database?.topology === 'external' && database.url.kind === 'secret') return database.url;
   return { secret: namesOf(name).urls, key: account };
 }
@@ -163,7 +165,7 @@ interface Place {
 }
 
 /** Kubernetes makes one `$` of each `$$`, and a variable's value of `$(NAME)`. */
-function escaped(value: string): string {
+export function escaped(value: string): string {
   return value.replaceAll('$', '$$$$');
 }
 

@@ -37,6 +37,7 @@ export interface ContainerStatus {
 }
 
 export interface ContainerSpec {
+  readonly env?: readonly { readonly name: string; readonly value?: string }[];
   readonly name: string;
   readonly image: string;
   readonly startupProbe?: {
@@ -77,7 +78,15 @@ export interface Deployment extends KubeObject {
 }
 
 export interface StatefulSet extends KubeObject {
-  readonly spec: { readonly replicas?: number; readonly updateStrategy?: { readonly type?: string } };
+  readonly spec: {
+    readonly replicas?: number;
+    readonly updateStrategy?: { readonly type?: string };
+    readonly template?: {
+      readonly spec: {
+        readonly containers: readonly ContainerSpec[];
+      };
+    };
+  };
   readonly status?: { readonly observedGeneration?: number; readonly updateRevision?: string };
 }
 

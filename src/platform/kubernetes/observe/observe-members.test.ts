@@ -63,3 +63,17 @@ test('a template that Kubernetes has not looked at yet is waited for', () => {
   const set = { ...SET, metadata: { name: 'db', generation: 3 } };
   assert.equal(memberToReplace(set, pods({}, {}, {}), LEASE), undefined);
 });
+
+test('a server that the primary does not know yet is not waited for', () => {
+  const next = (...known: string[]): string | undefined => {
+    const env = [{ name: 'HOLDFAST_MEMBERS', value: JSON.stringify(known.map((id) => ({ id }))) }];
+    const spec = { containers: [{ name: 'database', image: 'database:1', env }] };
+    return memberToReplace(
+      SET,
+      pods({}, {}, { revision: 'new', ready: false }).map((pod) => ({ ...pod, spec })),
+      LEASE,
+    );
+  };
+  assert.equal(next('db-0', 'db-1'), 'db-1');
+  assert.equal(next('db-0', 'db-1', 'db-2'), undefined);
+});

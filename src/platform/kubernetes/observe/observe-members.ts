@@ -3,12 +3,13 @@ import { defined } from '../../../app/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
+import { leaseVerdict, type LeaseVerdict } from '../../../database/replication/lease-verdict.ts';
+import { nextToReplace } from '../../../database/replication/next-to-replace.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';
 import { databaseServers, namesOf } from '../objects/names.ts';
 import { holds, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
-import { leaseVerdict, type LeaseVerdict } from './lease-verdict.ts';
 
 /** Also that of servers which were here before; undefined when there were never several. */
 export function leaseOf(view: ClusterView, { namespace, name }: AppRef): Lease | undefined {
@@ -41,6 +42,15 @@ export function presentMembers(view: ClusterView, ref: AppRef): string[] {
     .of<Pod>('Pod', ref)
     .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] === 'database')
     .map(({ metadata }) => metadata.name);
+}
+
+/** The name of the database that the servers have now. */
+export function databaseNameIn(view: ClusterView, ref: AppRef): string | undefined {
+  return variableIn(setOf(view, ref)?.spec.template?.spec, 'HOLDFAST_DATABASE_NAME');
+}
+
+function variableIn(spec: Pod['spec'] | undefined, variable: string): string | undefined {
+  return spec?.containers?.flatMap(({ env = [] }) => env).find(({ name }) => name === variable)?.value;
 }
 
 function setOf(view: ClusterView, { namespace, name }: AppRef): StatefulSet | undefined {
@@ -106,35 +116,29 @@ function outdatedMembers(set: StatefulSet | undefined, pods: readonly Pod[]): re
   return pods.filter(({ metadata }) => metadata.labels?.[REVISION] !== updateRevision);
 }
 
-/**
- * The pod that is to be ended next, since it was made from an older template: one at a time, while all others are well, the
- * primary last. A server that worked alone comes first: the others wait for its data.
- */
+/** The pod that is to be ended next, since it was made from an older template. */
 export function memberToReplace(
   set: StatefulSet | undefined,
   pods: readonly Pod[],
   lease: Lease,
 ): string | undefined {
-  const { primary, standby } = lease;
   if (set === undefined || isMoving(set, pods)) return undefined;
   const outdated = outdatedMembers(set, pods);
-  const useless = outdated.find((pod) => !holds(pod, 'Ready') && pod.metadata.name !== primary);
-  if (useless !== undefined) return useless.metadata.name;
-  const areWell = pods.length === set.spec.replicas && pods.every((pod) => holds(pod, 'Ready'));
-  if (primary !== null && !(areWell && hasSuccessor(lease))) return undefined;
-  const order = [standby?.id, primary];
-  const [next] = outdated
-    .map(({ metadata }) => metadata.name)
-    .toSorted((one, other) => order.indexOf(one) - order.indexOf(other));
-  return next;
+  const known = variableIn(
+    pods.find(({ metadata }) => metadata.name === lease.primary)?.spec,
+    'HOLDFAST_MEMBERS',
+  );
+  const members = pods.map((pod) => ({
+    id: pod.metadata.name,
+    isReady: holds(pod, 'Ready'),
+    isOutdated: outdated.includes(pod),
+    isNew: known?.includes(JSON.stringify(pod.metadata.name)) === false,
+  }));
+  return nextToReplace(members, lease, pods.length === set.spec.replicas);
 }
 
 /** Kubernetes has not looked at the template yet, or one is on its way already. */
 function isMoving({ metadata, status }: StatefulSet, pods: readonly Pod[]): boolean {
   const isLeaving = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
   return status?.observedGeneration !== metadata.generation || pods.some(isLeaving);
-}
-
-function hasSuccessor({ state, standby }: Lease): boolean {
-  return state === 'active' && standby !== null;
 }

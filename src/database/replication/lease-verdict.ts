@@ -2,14 +2,14 @@
  * Whether the servers of a database may become what the file wants. The lease says which of them has everything that was
  * acknowledged, and outlives the App as the data does. Pure.
  */
-import type { Lease } from '../../../database/replication/lease.ts';
+import type { Lease } from './lease.ts';
 
 export interface LeaseFacts {
-  /** The pods that are wanted, in their order; one for a single server. */
+  /** The servers that are wanted, in their order; one for a single server. */
   readonly wanted: readonly string[];
   /** What there is now: servers that know each other, one that works alone, or none. */
   readonly running: 'members' | 'alone' | 'none';
-  /** Pods of servers that are there, those that are ending among them, and how many there are to be as it is now. */
+  /** Servers that are there, those that are ending among them, and how many there are to be as it is now. */
   readonly present: readonly string[];
   readonly replicas: number;
   readonly lease: Lease | undefined;
@@ -65,7 +65,7 @@ function goesAlone(
   if (running === 'none') return { isOutdated: true };
   if (state !== 'active') return held(`${first} does not take writes yet`);
   if (replicas > 1) return FINE;
-  const others = present.filter((pod) => pod !== first);
+  const others = present.filter((id) => id !== first);
   return others.length === 0 ? { isOutdated: true } : held(`${others.join(', ')} ends first`);
 }
 

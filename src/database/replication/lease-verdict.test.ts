@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NO_LEASE, type Lease } from '../../../database/replication/lease.ts';
+import { NO_LEASE, type Lease } from './lease.ts';
 import { leaseVerdict, type LeaseFacts, type LeaseVerdict } from './lease-verdict.ts';
 
 const FINE = { isOutdated: false };

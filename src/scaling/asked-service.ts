@@ -1,0 +1,19 @@
+/** What `scale` and `restart` may ask for. Pure. */
+import { UserError } from '../app/failure.ts';
+import type { App, Service } from '../app/model.ts';
+
+/** @throws UserError when there is none of this name */
+export function askedService({ services }: App, name: string): Service {
+  const found = services.find((service) => service.name === name);
+  if (found !== undefined) return found;
+  throw new UserError(`there is no service "${name}"; there are ${services.map((s) => s.name).join(', ')}`);
+}
+
+/** @returns the bounds of the service. @throws UserError when the number is outside them */
+export function requireWithinBounds(app: App, name: string, count: number): { min: number; max: number } {
+  const { min, max } = askedService(app, name).instances;
+  if (count >= min && count <= max) return { min, max };
+  throw new UserError(
+    `${name} can have ${min} to ${max} instances; change "instances" in the file for ${count}`,
+  );
+}
