@@ -91,7 +91,13 @@ export async function stopStatement(url: string, { connection, cut }: Target): P
   try {
     const other = await connect(url, AbortSignal.timeout(stopTimeoutMs));
     try {
-      await other.connection.query(`KILL QUERY ${connection.threadId}`);
+      // A commit that is killed waits for no replica any more, and neither do those of others in its group.
+      const [committing] = await other.connection.query<RowDataPacket[]>(
+        `SELECT 1 FROM information_schema.PROCESSLIST
+         WHERE ID = ${connection.threadId} AND (STATE = 'Commit' OR STATE LIKE 'Waiting for semi-sync%')`,
+      );
+      if (committing.length > 0) cut();
+      else await other.connection.query(`KILL QUERY ${connection.threadId}`);
     } finally {
       await disconnect(other);
     }

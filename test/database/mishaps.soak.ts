@@ -193,6 +193,36 @@ test('a copy of the data is broken off at either end', () =>
     );
   }));
 
+test('a copy of the data that is made while no replica is there has no write acknowledged', () =>
+  keepsWrites(async (database, writers) => {
+    await database.complete();
+    const lease = await database.healthy();
+    const replicas = others(database, lease);
+    await Promise.all(replicas.map((id) => end(database, id)));
+    await until(
+      () => `nobody is named: ${database.told()}`,
+      async () => (await database.lease()).standby === null,
+    );
+    const [id = '', last = ''] = replicas;
+    await rm(join(database.folder, id), { recursive: true });
+    const { acknowledged } = writers;
+    const clients = await Promise.all([1, 2, 3, 4, 5, 6].map(() => connected(database, lease.primary ?? '')));
+    let answered = 0;
+    for (const [index, client] of clients.entries())
+      client.query('INSERT INTO written VALUES (?)', [-1 - index]).then(
+        () => (answered += 1),
+        () => undefined,
+      );
+    database.start(id);
+    await until(
+      () => `${id} has its copy: ${database.told()}`,
+      () => existsSync(join(database.folder, id, 'data')),
+    );
+    assert.deepEqual([answered, writers.acknowledged], [0, acknowledged]);
+    for (const client of clients) client.destroy();
+    database.start(last);
+  }));
+
 for (const who of ['the primary', 'everybody'] as const)
   test(`the lease is out of reach for ${who}`, () =>
     keepsWrites(async (database, writers) => {

@@ -296,7 +296,12 @@ export class AgentMember {
     try {
       const place = { searchPath, scratch: settings.scratchFolder };
       const socketPath = join(settings.scratchFolder, 'mariadb.sock');
-      await sendCopy(session, { place, socketPath, admin }, send, signal);
+      await sendCopy(
+        session,
+        { place, socketPath, admin, hasStandby: () => this.#keeper.hasStandby },
+        send,
+        signal,
+      );
     } finally {
       over.abort();
       session.close();

@@ -4,11 +4,11 @@ import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 import { OperationError } from '../../app/failure.ts';
 import type { Account } from '../accounts.ts';
 import { unfinishedFolder } from '../data-folder.ts';
 import { serverPaths } from '../single-server.ts';
+import { freeCopy, type CopyGiver } from './free-copy.ts';
 import type { MemberAddress } from './member-parts.ts';
 import type { ServerSession } from './server-session.ts';
 import { startTool, withLogin, type ToolPlace } from './tool.ts';
@@ -22,16 +22,17 @@ export interface CopyPlace extends ToolPlace {
 
 /** Where mariadb-backup writes up to which transaction the copy goes; its name differs by release. */
 const INFO_FILES = ['mariadb_backup_binlog_info', 'xtrabackup_binlog_info'];
-/** How often it is looked whether the copy waits for writes that nobody acknowledges; ms. */
-const LOOK_INTERVAL = 100;
 
-/**
- * The data of the running server as a stream of files. Writes that wait for an acknowledgement hold the copy up, and without
- * this copy nobody may ever acknowledge them: their connections are ended then.
- */
+interface CopySource extends Pick<CopyGiver, 'hasStandby'> {
+  readonly place: ToolPlace;
+  readonly socketPath: string;
+  readonly admin: Account;
+}
+
+/** The data of the running server as a stream of files. */
 export async function sendCopy(
   server: ServerSession,
-  { place, socketPath, admin }: { place: ToolPlace; socketPath: string; admin: Account },
+  { place, socketPath, admin, hasStandby }: CopySource,
   send: (stream: Readable) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -49,7 +50,7 @@ export async function sendCopy(
       const { child, done } = startTool(args, place, signal);
       if (child.stdout === null) throw new OperationError('mariadb-backup has no output');
       // Without a connection the copy fails, too.
-      const freeing = freeCopy(server, over.signal).catch(() => undefined);
+      const freeing = freeCopy(server, { admin: admin.user, hasStandby }, over.signal).catch(() => undefined);
       await Promise.all([send(child.stdout), done]);
       over.abort();
       await freeing;
@@ -58,19 +59,6 @@ export async function sendCopy(
       await rm(target, { recursive: true, force: true });
     }
   });
-}
-
-async function freeCopy(server: ServerSession, signal: AbortSignal): Promise<void> {
-  while (!signal.aborted) {
-    const rows = await server.rows(
-      `SELECT ID AS id, STATE AS state FROM information_schema.PROCESSLIST
-       WHERE STATE LIKE 'Waiting for backup lock%' OR STATE LIKE 'Waiting for semi-sync ACK%'`,
-    );
-    const waits = rows.filter((row) => String(row['state']).startsWith('Waiting for semi-sync'));
-    if (waits.length < rows.length)
-      for (const { id } of waits) await server.rows(`KILL ${Number(id)}`).catch(() => undefined);
-    await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
-  }
 }
 
 /**

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { inTheWay } from './free-copy.ts';
+
+const LEADER = { id: 1, user: 'shop', state: 'Waiting for semi-sync ACK from slave' };
+const FOLLOWER = { id: 2, user: 'shop', state: 'Commit' };
+const COPY = { id: 3, user: 'admin', state: 'Waiting for backup lock' };
+const AGENT = { id: 4, user: 'admin', state: 'Filling schema table' };
+
+test('whoever waits for the acknowledgement of a group is ended after the others of it', () => {
+  assert.deepEqual(inTheWay([LEADER, FOLLOWER, COPY, AGENT], 'admin'), [2, 1]);
+});
+
+test('nobody is ended unless a copy and a write both wait', () => {
+  assert.deepEqual(inTheWay([LEADER, FOLLOWER], 'admin'), []);
+  assert.deepEqual(inTheWay([FOLLOWER, COPY], 'admin'), []);
+});
