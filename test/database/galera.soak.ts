@@ -113,3 +113,23 @@ test('what finds lost writes catches a cluster that begins again with any data',
     { ...CLUSTER, variant: BROKEN },
   );
 });
+
+test('a writer that has stood still and was replaced never calls itself the primary again, also without the lease', () =>
+  keepsWrites(async (database, writers) => {
+    await database.complete();
+    const { epoch, primary } = await database.healthy();
+    const { id, agentPort } = database.members.find((member) => member.id === primary) ?? assert.fail();
+    const frozen = [database.serverOf(id), database.agents.get(id)?.pid ?? assert.fail()];
+    for (const pid of frozen) process.kill(pid, 'SIGSTOP');
+    await database.reachLease([id], false);
+    await database.changed(epoch);
+    await writers.goOn();
+    for (const pid of frozen) process.kill(pid, 'SIGCONT');
+    for (let asked = 0; asked < 1_000; asked += 1)
+      assert.equal(
+        await (await fetch(`http://127.0.0.1:${agentPort}/primary`)).text(),
+        'no',
+        `question ${asked}`,
+      );
+    await database.reachLease([id], true);
+  }, CLUSTER));

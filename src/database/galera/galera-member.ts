@@ -14,7 +14,7 @@ import type { GaleraMemberParts } from './member-parts.ts';
 import { nextStart, NAME_IT, type NextStart, type Standing } from './next-start.ts';
 import { parsePosition, positionText, type Position } from './position.ts';
 import { ToldTrouble } from './told-trouble.ts';
-import { WriterDuty } from './writer-duty.ts';
+import { CATCH_UP, WriterDuty } from './writer-duty.ts';
 
 /** In ms. */
 const TIMING = {
@@ -64,7 +64,8 @@ export class GaleraMember implements Tending {
   /** Also while it gives another server a copy, which takes long: what is written here it has. */
   get takesWrites(): boolean {
     const { isSynced = false, isDonor = false } = this.#status ?? {};
-    return this.#writer.isOpen && (isSynced || isDonor);
+    const { keeper, self } = this.#parts;
+    return this.#writer.isOpen && keeper.lease?.primary === self.id && (isSynced || isDonor);
   }
 
   async state(): Promise<MemberState> {
@@ -130,6 +131,8 @@ export class GaleraMember implements Tending {
     const status = groupStatus(
       new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'])])),
     );
+    // A server that has stood still calls itself in step until it notices that the others have gone on.
+    if (this.#writer.isOpen && status.isPart && this.#status === undefined) await session.run(CATCH_UP);
     this.#seen = { status, at };
     this.#trouble.note(status, at);
     return status;

@@ -21,6 +21,9 @@ const TIMING = {
   note: 1_000,
 } as const;
 
+/** Answered once the server has all that the cluster has written, and only while it belongs to the majority. */
+export const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
+
 export class WriterDuty {
   readonly #parts: GaleraMemberParts;
   #notedAt = 0;
@@ -115,7 +118,7 @@ export class WriterDuty {
   /** Waits until it has everything that was written anywhere. */
   async #open(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
     const { keeper } = this.#parts;
-    await session.run('SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1', 'SET GLOBAL read_only = 0');
+    await session.run(CATCH_UP, 'SET GLOBAL read_only = 0');
     this.isOpen = true;
     this.isReached = true;
     this.#notedAt = 0;
