@@ -60,12 +60,17 @@ export async function openLoop(append: Append, rate: number, seconds: number): P
   const total = rate * seconds;
   const times = new Float64Array(total);
   const start = performance.now();
-  const waiting: Promise<void>[] = [];
+  // Only those under way: all of them would keep the collector of garbage busy, whose pauses count as latency.
+  const waiting = new Set<Promise<void>>();
   for (let sent = 0; sent < total;) {
     const due = Math.min(total, Math.floor(((performance.now() - start) * rate) / 1_000));
     for (; sent < due; sent += 1) {
       const [index, from] = [sent, start + (sent * 1_000) / rate];
-      waiting.push(append(`open-${index}`).then(() => void (times[index] = performance.now() - from)));
+      const answered = append(`open-${index}`).then(() => {
+        times[index] = performance.now() - from;
+        waiting.delete(answered);
+      });
+      waiting.add(answered);
     }
     await delay(TICK);
   }

@@ -53,10 +53,13 @@ export const ledger: Bench = {
       const client = ledgers.client('ledger');
       const mariadb = findProcesses(`--defaults-file=${server.configuration.paths.defaults}`);
       const processor = (): number => sum([...mariadb, ...findProcesses('ledger', 'serve')].map(cpuSeconds));
+      progress(`${TURNS} turns of ${OPEN_RATE} entries a second for ${OPEN_SECONDS} s`);
+      const times = await measureTimes(client, jetStream);
       progress(`${TURNS} turns of ${ENTRIES} entries with ${PAYLOAD.length} bytes`);
       const rates = await measureRates({ connection, client, jetStream, processor });
-      progress(`${OPEN_RATE} entries a second for ${OPEN_SECONDS} s`);
-      return [...rates, ...(await measureTimes(client, jetStream))];
+      const { p99: value } = await openTurn(client, 'after');
+      const about = 'one turn more, by a client in which thousands of entries have waited at once';
+      return [...rates, ...times, { name: 'ledger.p99-after', value, unit: 'ms', about }];
     } finally {
       await jetStream?.[Symbol.asyncDispose]();
       await connection.end();
@@ -149,18 +152,27 @@ async function submitAll(connection: Connection, turn: number): Promise<void> {
   await connection.query('COMMIT');
 }
 
+function openTurn(client: Ledger, log: string, rate = OPEN_RATE): Promise<OpenLoop> {
+  return openLoop((key) => client.append(log, { key, payload: PAYLOAD }), rate, OPEN_SECONDS);
+}
+
 async function measureTimes(client: Ledger, jetStream: JetStream | undefined): Promise<Measurement[]> {
-  const own = await openLoop(
-    (key) => client.append('open', { key, payload: PAYLOAD }),
-    OPEN_RATE,
-    OPEN_SECONDS,
-  );
-  const peer = jetStream && (await openLoop(() => jetStream.append(PAYLOAD), OPEN_RATE, OPEN_SECONDS));
-  const beside = (which: keyof OpenLoop): { peer?: number } =>
-    peer === undefined ? {} : { peer: peer[which] };
-  const about = `${OPEN_RATE} entries a second in an open loop; the longest took ${Math.round(own.longest)} ms${peer ? '; peer: NATS JetStream' : ''}`;
-  return [
-    { name: 'ledger.p50', value: own.p50, unit: 'ms', ...beside('p50'), about },
-    { name: 'ledger.p99', value: own.p99, unit: 'ms', ...beside('p99'), goal: OPEN_GOAL },
-  ];
+  await openTurn(client, 'warm-up', OPEN_RATE / 5);
+  const [own, peers] = [[] as OpenLoop[], [] as OpenLoop[]];
+  for (let turn = 0; turn < TURNS; turn += 1) {
+    own.push(await openTurn(client, `open-${turn}`));
+    if (jetStream !== undefined)
+      peers.push(await openLoop(() => jetStream.append(PAYLOAD), OPEN_RATE, OPEN_SECONDS));
+  }
+  const figure = (which: keyof OpenLoop): Measurement => {
+    const values = own.map((turn) => turn[which]);
+    return {
+      name: `ledger.${which}`,
+      value: median(values),
+      unit: 'ms',
+      ...(jetStream && { peer: median(peers.map((turn) => turn[which])) }),
+      about: `${OPEN_RATE} entries a second in an open loop, ${spread(values)} turns${jetStream ? '; peer: NATS JetStream' : ''}`,
+    };
+  };
+  return [figure('p50'), { ...figure('p99'), goal: OPEN_GOAL }];
 }

@@ -3,7 +3,14 @@ import { createPool, type Pool, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../database/connection-url.ts';
 import { isWithoutGalera, SYNCED_READS } from './galera-reads.ts';
 import { entryLeaf, payloadHash, timeText, type Entry, type Receipt } from './entry.ts';
-import { decodeTree, STORED_LEVELS, treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
+import {
+  decodeTree,
+  edgeNode,
+  EMPTY_TREE,
+  STORED_LEVELS,
+  treeRoot,
+  type GrowingTree,
+} from './merkle/growing-tree.ts';
 import { ProofMaker } from './merkle/proofs.ts';
 import { nodeHash } from './merkle/tree-hash.ts';
 import { SyncedReads, type Reach } from './synced-reads.ts';
@@ -117,10 +124,12 @@ export class LogReader {
     return affectedRows > 0;
   }
 
-  /** For proofs about one moment; it keeps what it has read. */
-  proofs(log: string): ProofMaker {
+  /** For proofs about one moment; it keeps what it has read. @param tree of the log's head, whose edge need not be read then */
+  proofs(log: string, tree = EMPTY_TREE): ProofMaker {
     const tiles = new Map<string, Promise<Buffer[]>>();
     return new ProofMaker(async (level, position) => {
+      const known = edgeNode(tree, level, position);
+      if (known !== undefined) return known;
       const width = 2 ** (level % STORED_LEVELS);
       const stored = level - (level % STORED_LEVELS);
       const first = position * width;

@@ -1,6 +1,7 @@
 /** Requests to the ledger that are sent until they are answered: every one of them can be sent twice. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
+import type { Reply, Send } from './send.ts';
 
 /** Pauses between tries; ms. */
 const FIRST_PAUSE = 50;
@@ -12,17 +13,6 @@ export interface Question {
   readonly method?: string;
   readonly body?: unknown;
 }
-
-/** Sends a request, as `fetch` does. */
-export type Send = (
-  url: string,
-  request: {
-    readonly method: string;
-    readonly signal: AbortSignal;
-    readonly headers?: Record<string, string>;
-    readonly body?: string;
-  },
-) => Promise<Response>;
 
 export class LedgerRequests {
   readonly #url: string;
@@ -38,13 +28,24 @@ export class LedgerRequests {
 
   /** The answer's JSON, or its text. @throws LedgerRefusedError, LedgerUnavailableError */
   async ask<T>(question: Question, signal?: AbortSignal): Promise<T> {
-    const limit = AbortSignal.timeout(this.timeout);
+    // AbortSignal.timeout would keep a timer of each request for the whole time.
+    const limit = new AbortController();
+    const timer = setTimeout(() => limit.abort(), this.timeout);
+    try {
+      return await this.#askWithin(question, limit.signal, signal);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async #askWithin<T>(question: Question, limit: AbortSignal, signal: AbortSignal | undefined): Promise<T> {
     const end = signal === undefined ? limit : AbortSignal.any([signal, limit]);
     let reason: unknown;
     for (let pause = FIRST_PAUSE; !end.aborted; pause = Math.min(2 * pause, LONGEST_PAUSE)) {
       try {
         const response = await this.open(question, end);
-        return (await (isJson(response) ? response.json() : response.text())) as T;
+        const text = await response.text();
+        return (isJson(response) ? JSON.parse(text) : text) as T;
       } catch (error) {
         if (error instanceof LedgerRefusedError) throw error;
         if (!end.aborted) reason = error;
@@ -59,7 +60,7 @@ export class LedgerRequests {
   }
 
   /** Once. @throws LedgerRefusedError, and other errors where another try may help */
-  async open({ path, method = 'GET', body }: Question, signal: AbortSignal): Promise<Response> {
+  async open({ path, method = 'GET', body }: Question, signal: AbortSignal): Promise<Reply> {
     const response = await this.#send(`${this.#url}${path}`, {
       method,
       signal,
@@ -67,15 +68,15 @@ export class LedgerRequests {
         ? {}
         : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }),
     });
-    if (response.ok) return response;
-    const text = await response.text();
     const { status } = response;
+    if (status >= 200 && status < 300) return response;
+    const text = await response.text();
     if (status < 500 && status !== 429) throw new LedgerRefusedError(reasonIn(text), { cause: status });
     throw new Error(reasonIn(text));
   }
 }
 
-function isJson(response: Response): boolean {
+function isJson(response: Reply): boolean {
   return response.headers.get('content-type')?.startsWith('application/json') === true;
 }
 

@@ -3,15 +3,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Entry, Receipt } from '../entry.ts';
 import { Appender, type NewEntry } from './appender.ts';
 import { LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
-import { LedgerRequests, type Send } from './ledger-requests.ts';
+import { LedgerRequests } from './ledger-requests.ts';
 import { readEvents } from './read-events.ts';
+import { sendByHttp, type Send } from './send.ts';
 
 export interface LedgerOptions {
   /** Default: LEDGER_URL of the environment. */
   readonly url?: string;
   /** How long a request is tried; ms. */
   readonly timeout?: number;
-  /** By what requests are sent; default: `fetch`. */
+  /** By what requests are sent, such as `fetch`; default: `node:http`. */
   readonly fetch?: Send;
 }
 
@@ -45,7 +46,7 @@ export class Ledger {
   constructor({
     url = process.env['LEDGER_URL'],
     timeout = TIMEOUT,
-    fetch: send = fetch,
+    fetch: send = sendByHttp,
   }: LedgerOptions = {}) {
     if (url === undefined)
       throw new TypeError('LEDGER_URL is not set: holdfast.yaml needs `ledger: { store: database }`');

@@ -1,9 +1,11 @@
+import type { Reply } from './send.ts';
+
 /** The data of server-sent events, one after the other, as the HTML standard has them. Pure but for its source. */
-export async function* readEvents({ body }: Response): AsyncGenerator<string> {
+export async function* readEvents({ body }: Reply): AsyncGenerator<string> {
   if (body === null) return;
   const decoder = new TextDecoder();
   let rest = '';
-  for await (const chunk of body as AsyncIterable<Uint8Array>) {
+  for await (const chunk of body) {
     const blocks = (rest + decoder.decode(chunk, { stream: true })).split('\n\n');
     rest = blocks.pop() ?? '';
     for (const block of blocks) {

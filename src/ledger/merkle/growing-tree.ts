@@ -47,6 +47,16 @@ export function grow(tree: GrowingTree, leaves: readonly Buffer[]): Growth {
   return { tree: { size, frontier }, nodes };
 }
 
+/** The root of a complete subtree, if it is one of those at the edge. */
+export function edgeNode(
+  { size, frontier }: GrowingTree,
+  level: number,
+  position: number,
+): Buffer | undefined {
+  if (position % 2 === 1 || Math.floor(size / 2 ** level) !== position + 1) return undefined;
+  return frontier[position.toString(2).replaceAll('0', '').length];
+}
+
 export function treeRoot({ frontier }: GrowingTree): Buffer {
   return rootOf(frontier);
 }

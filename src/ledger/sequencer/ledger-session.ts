@@ -46,6 +46,7 @@ export class LedgerSession implements Statements {
     const connection = await createConnection({
       ...connectionOptions(url),
       enableKeepAlive: true,
+      trace: false,
       multipleStatements: true,
       // Values are in the statements already: looking for places for them would take longer than the rest.
       queryFormat: (sql) => sql,

@@ -167,7 +167,7 @@ export class LedgerRoutes {
     const size = sizeWithin(head, numberIn(query, 'size'));
     if (seq < 1 || seq > size)
       throw new Refused(404, `the log ${log} has no entry ${seq} among its first ${size}`);
-    const proofs = this.#parts.reader.proofs(log);
+    const proofs = this.#parts.reader.proofs(log, head.tree);
     const [[entry], path, checkpoint] = await Promise.all([
       this.#parts.reader.entries(log, seq, 1),
       proofs.inclusion(seq - 1, size),
@@ -185,7 +185,7 @@ export class LedgerRoutes {
     const earlier = numberIn(query, 'from') ?? 0;
     if (earlier > size)
       throw new Refused(404, `the log ${log} has no ${earlier} entries among its first ${size}`);
-    const proofs = this.#parts.reader.proofs(log);
+    const proofs = this.#parts.reader.proofs(log, head.tree);
     const [path, checkpoint] = await Promise.all([
       proofs.consistency(earlier, size),
       this.#checkpoint(head, size, proofs),
