@@ -80,3 +80,14 @@ test('a system that serves nobody in time is said to serve nobody', () => {
   assert.equal(capacity.users, 0);
   assert.ok(trials.length <= 14);
 });
+
+test('one lucky trial of all users does not say that they are served', () => {
+  const after = (...outcomes: boolean[]): unknown => {
+    const trials = [{ users: 50, isMet: true }, ...outcomes.map((isMet) => ({ users: 100, isMet }))];
+    const next = nextTrial(trials, { ...OPTIONS, most: 100 });
+    return next.kind === 'try' ? next.phase : next.capacity.isAtLeast;
+  };
+  assert.equal(after(false, false, true), 'raise');
+  assert.equal(after(false, false, true, false), 'search');
+  assert.equal(after(false, true, true), true);
+});

@@ -37,7 +37,7 @@ const RAISE = 2;
 const LOWER = 8;
 /** A range whose ends are further apart than this says little. */
 const WIDE = 1.2;
-/** So many misses in a row mean that the load is too much. */
+/** So many misses mean that the load is too much. */
 const CERTAIN = 3;
 /** How far from where the load was raised to it may lie: that may have ended too early, by several disturbances. */
 const DOUBT = 16;
@@ -70,12 +70,12 @@ function raise(trials: readonly Trial[], { first, most }: SearchOptions): Next |
       return { kind: 'knee', least: met / DOUBT, most: Math.min(most, missed * DOUBT), used: at };
     if (met >= most) return done({ users: most, low: most, high: most }, true);
     if (users < 1) return done({ users: 0, low: 0, high: 0 }, false);
-    const trial = trials[at];
-    if (trial === undefined) return { kind: 'try', phase: 'raise', users };
-    if (trial.isMet) met = users;
-    else if (isCertainMiss(trials, at)) missed = users;
-    else continue;
-    users = trial.isMet ? Math.min(most, users * RAISE) : lowered(users);
+    if (at === trials.length) return { kind: 'try', phase: 'raise', users };
+    const isMet = verdictOn(trials.slice(0, at + 1), users, most);
+    if (isMet === undefined) continue;
+    if (isMet) met = users;
+    else missed = users;
+    users = isMet ? Math.min(most, users * RAISE) : lowered(users);
   }
 }
 
@@ -84,10 +84,15 @@ function lowered(users: number): number {
   return users === 1 ? 0 : Math.max(1, Math.floor(users / LOWER));
 }
 
-/** One miss, or two, may be disturbances of the machine. */
-function isCertainMiss(trials: readonly Trial[], at: number): boolean {
-  const last = trials.slice(Math.max(0, at + 1 - CERTAIN), at + 1);
-  return last.length === CERTAIN && last.every(({ users, isMet }) => !isMet && users === last[0]?.users);
+/**
+ * Whether so many users are served; undefined while that is open. One miss, or two, may be disturbances of the machine. No search
+ * follows when all users are served, so that has to be so in most of their trials.
+ */
+function verdictOn(trials: readonly Trial[], users: number, most: number): boolean | undefined {
+  const own = trials.filter((trial) => trial.users === users);
+  const misses = own.filter(({ isMet }) => !isMet).length;
+  if (misses >= CERTAIN) return false;
+  return own.length - misses > (users === most ? misses : 0) ? true : undefined;
 }
 
 function done(found: Omit<Capacity, 'isAtLeast'>, isAtLeast: boolean): Next {
