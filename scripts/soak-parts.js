@@ -3,7 +3,7 @@
 /** For each part where its tests are, and for each count its variable's name and what it is here; see the tests themselves. */
 export const PARTS = {
   app: { 'src/app/': {}, 'src/platform/': {}, 'src/migration/': {} },
-  controller: { 'src/controller/': { RUNS: 5_000 } },
+  controller: { 'src/controller/': { RUNS: 5_000, CONTROLLER_FAULTS: 1_000_000 } },
   routing: {
     'src/routing/': { TABLE_HISTORIES: 200 },
     'test/routing/': { KEYS: 20_000 },
@@ -25,7 +25,7 @@ export const PARTS = {
   machine: {
     'test/machine/': { CONTROLLER_KILLS: 60 },
     'test/machine-services/': {},
-    'test/database/': { DATABASE_FAULTS: 200, GALERA_ENDS: 20 },
+    'test/database/': { DATABASE_FAULTS: 200, GALERA_ENDS: 20, MIGRATION_FAILOVERS: 10 },
   },
   session: { 'test/session/': { SIMULATIONS: 20_000 } },
   'hand-over': { 'test/hand-over/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },

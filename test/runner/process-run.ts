@@ -15,8 +15,8 @@ export interface Job {
   readonly hasTests: boolean;
 }
 
-/** Far beyond what any file takes on a machine that is busy with something else; ms. */
-const TIMEOUT = 1_200_000;
+/** Far beyond what any file takes on a machine that is busy with something else; the soak has counts that take hours. In ms. */
+const TIMEOUT = process.env['HOLDFAST_SOAK'] === undefined ? 1_200_000 : 8 * 3_600_000;
 
 /** Rejects when the signal aborts; the process has ended then. */
 export async function runJob(job: Job, env: NodeJS.ProcessEnv, signal: AbortSignal): Promise<Outcome> {
