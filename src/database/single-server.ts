@@ -92,6 +92,12 @@ export function singleServer(options: SingleServerOptions): SingleServer {
   return { paths, defaultsFile: defaultsFile(options, paths), args };
 }
 
+/** The buffer pool in bytes, as an options file has it. */
+export function memoryIn(options: string): number | undefined {
+  const [, bytes] = /^innodb-buffer-pool-size = (\d+)$/m.exec(options) ?? [];
+  return bytes === undefined ? undefined : Number(bytes);
+}
+
 function defaultsFile(options: SingleServerOptions, paths: ServerPaths): string {
   const value = quotedOption;
   const temporary = options.temporary === undefined ? '' : `tmpdir = ${value(options.temporary)}\n`;

@@ -223,6 +223,21 @@ test('a copy of the data that is made while no replica is there has no write ack
     database.start(last);
   }));
 
+test('the standby ends while the only other server gets its copy, and the primary stays', () =>
+  keepsWrites(async (database) => {
+    await database.complete();
+    const lease = await database.healthy();
+    const standby = lease.standby?.id ?? '';
+    const third = others(database, lease).find((id) => id !== standby) ?? '';
+    await end(database, third);
+    await rm(join(database.folder, third), { recursive: true });
+    database.start(third);
+    await end(database, standby);
+    await follows(database, third);
+    assert.equal((await database.healthy()).epoch, lease.epoch, database.told());
+    database.start(standby);
+  }));
+
 for (const who of ['the primary', 'everybody'] as const)
   test(`the lease is out of reach for ${who}`, () =>
     keepsWrites(async (database, writers) => {

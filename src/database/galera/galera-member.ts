@@ -125,14 +125,17 @@ export class GaleraMember implements Tending {
     if (status.isPart) await this.#writer.tend(lease, running, status);
   }
 
-  async #look({ session }: Running): Promise<GroupStatus> {
+  async #look(running: Running, hasCaughtUp = false): Promise<GroupStatus> {
     const at = this.#parts.clock();
-    const rows = await session.rows("SHOW GLOBAL STATUS LIKE 'wsrep%'");
+    const rows = await running.session.rows("SHOW GLOBAL STATUS LIKE 'wsrep%'");
     const status = groupStatus(
       new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'])])),
     );
     // A server that has stood still calls itself in step until it notices that the others have gone on.
-    if (this.#writer.isOpen && status.isPart && this.#status === undefined) await session.run(CATCH_UP);
+    if (!hasCaughtUp && this.#writer.isOpen && status.isPart && this.#status === undefined) {
+      await running.session.run(CATCH_UP);
+      return this.#look(running, true);
+    }
     this.#seen = { status, at };
     this.#trouble.note(status, at);
     return status;

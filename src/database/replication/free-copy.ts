@@ -8,6 +8,8 @@ import { end } from './member-server.ts';
 import type { Row, ServerSession } from './server-session.ts';
 
 const LOOK_INTERVAL = 100;
+/** So many looks a standby has to acknowledge what is in the way. */
+const PATIENCE = 10;
 
 export interface CopyGiver {
   /** The account that makes the copy. */
@@ -22,12 +24,17 @@ export async function freeCopy(
   { admin, hasStandby }: CopyGiver,
   signal: AbortSignal,
 ): Promise<void> {
-  while (!signal.aborted) {
+  for (let heldUp = 0; !signal.aborted;) {
     const statements = await server.rows(
-      `SELECT ID AS id, USER AS user, STATE AS state FROM information_schema.PROCESSLIST
-       WHERE INFO IS NOT NULL AND COMMAND <> 'Killed'`,
+      `SELECT ID AS id, USER AS user, STATE AS state, INFO LIKE 'BACKUP STAGE BLOCK%' AS copies
+       FROM information_schema.PROCESSLIST WHERE INFO IS NOT NULL AND COMMAND <> 'Killed'`,
     );
-    if (!hasStandby()) await end(server, inTheWay(statements, admin));
+    const writes = inTheWay(statements, admin);
+    heldUp = writes.length === 0 ? 0 : heldUp + 1;
+    const copy = statements.filter(({ copies }) => copies === 1).map(({ id }) => Number(id));
+    if (!hasStandby()) await end(server, writes);
+    // The copy's lock also keeps a dead standby from being dismissed. It is asked for again.
+    else if (heldUp > PATIENCE) await end(server, copy);
     await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
   }
 }

@@ -11,7 +11,8 @@ export interface ReplaceableMember {
 
 /**
  * One at a time, while all are well and a standby could take over; the standby and the primary last. A replica that does not work
- * anyway goes at once, since the change may be what mends it. So does a server that worked alone: the others wait for its data.
+ * anyway goes at once, since the change may be what mends it; such a primary, too, if nobody can take over.
+ * So does a server that worked alone: the others wait for its data.
  * @param isComplete no member is missing
  */
 export function nextToReplace(
@@ -20,7 +21,7 @@ export function nextToReplace(
   isComplete = true,
 ): string | undefined {
   const outdated = members.filter(({ isOutdated }) => isOutdated);
-  const useless = outdated.find(({ id, isReady }) => !isReady && id !== primary);
+  const useless = outdated.find(({ id, isReady }) => !isReady && (id !== primary || standby === null));
   if (useless !== undefined) return useless.id;
   const areWell = isComplete && members.every(({ isReady, isNew = false }) => isReady || isNew);
   if (primary !== null && !(areWell && state === 'active' && standby !== null)) return undefined;

@@ -24,11 +24,16 @@ export type Send = (
   },
 ) => Promise<Reply>;
 
+/** A ledger that works says something sooner, also to whoever follows a log at rest; ms. */
+const SILENCE = 60_000;
+
 /** Node's own agents keep the connections. */
 export const sendByHttp: Send = async (url, { body, ...options }) => {
   const request = url.startsWith('https:') ? secureRequest : plainRequest;
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    request(url, options, resolve).on('error', reject).end(body);
+    const sent = request(url, { ...options, timeout: SILENCE }, resolve);
+    sent.on('timeout', () => sent.destroy(new Error(`nothing has come for ${SILENCE / 1_000} s`)));
+    sent.on('error', reject).end(body);
   });
   return {
     status: answer.statusCode ?? 0,

@@ -14,6 +14,8 @@ import type { WantedServer } from '../../database/server/prepare-server.ts';
 import type { ServerProcess } from '../../database/server/server-process.ts';
 import { ServerSupervisor } from '../../database/server/server-supervisor.ts';
 import { ServerWatch, type Ask } from '../../database/server/server-watch.ts';
+import { memoryIn, serverPaths } from '../../database/single-server.ts';
+import { readIfThere } from '../json-file.ts';
 import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../observation.ts';
 import { PreparationOutdated } from '../platform.ts';
 import { logFile } from './machine-instances.ts';
@@ -70,7 +72,7 @@ export class MachineDatabase {
         this.#elsewhere ??= this.#watchElsewhere();
         return { ...this.#elsewhere.state, address: prepared.address };
       case 'single':
-        if (this.#members.isRunning || this.#isOutdated()) return databaseOf([absent(prepared.port)]);
+        if (this.#members.isRunning || (await this.#isOutdated())) return databaseOf([absent(prepared.port)]);
         return databaseOf([...this.#servers].map(([id, server]) => this.#member(id, server, prepared.port)));
       case 'replication':
       case 'galera':
@@ -87,19 +89,17 @@ export class MachineDatabase {
     // What is written from now on no other server has, whatever was agreed on when there were several.
     await rm(leaseFolder(this.#state), { recursive: true, force: true });
     await rm(historyFile(this.#state.database), { force: true });
-    if (this.#isOutdated()) await this.#servers.get(id)?.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
+    if (await this.#isOutdated())
+      await this.#servers.get(id)?.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
     await this.#servers.get(id)?.start();
   }
 
-  /** What the only server can take up by a start alone. */
-  #template(): string {
-    return 'memory' in this.#prepared ? `single-${this.#prepared.memory}` : '';
-  }
-
-  /** It is not known with what an earlier version has started the server, so that one runs on. */
-  #isOutdated(): boolean {
-    const { template = this.#template() } = this.#table.get(DATABASE) ?? {};
-    return this.#table.isRunning(DATABASE) && template !== this.#template();
+  /** The only server runs with another size of memory than it is to have. */
+  async #isOutdated(): Promise<boolean> {
+    const prepared = this.#prepared;
+    if (prepared.topology !== 'single' || !this.#table.isRunning(DATABASE)) return false;
+    const options = await readIfThere(serverPaths(this.#state.database).defaults);
+    return (memoryIn(options ?? '') ?? prepared.memory) !== prepared.memory;
   }
 
   /** Ends the servers cleanly; by force after a minute or once `hurry` is aborted. */
@@ -116,7 +116,7 @@ export class MachineDatabase {
   #supervisor(id: string, parts: DatabaseParts): ServerSupervisor {
     const { state, searchPath } = parts;
     return new ServerSupervisor({
-      process: recordedServer(id, parts, () => this.#template()),
+      process: recordedServer(id, parts),
       place: { folder: state.database, socketPath: join(state.sockets, `${id}.sock`), searchPath },
       wanted: () => this.#wanted(),
       clock: Date.now,
@@ -157,11 +157,7 @@ function absent(port: number): DatabaseMember {
 }
 
 /** It outlives the controller, and the next one finds it by its record. */
-function recordedServer(
-  id: string,
-  { table, state, searchPath }: DatabaseParts,
-  template: () => string,
-): ServerProcess {
+function recordedServer(id: string, { table, state, searchPath }: DatabaseParts): ServerProcess {
   return {
     get life() {
       const record = table.get(id);
@@ -170,7 +166,7 @@ function recordedServer(
     async start({ program, args, port }) {
       const taken = endedUnheard(table.get(id)) ? await takenPort(HOST, [port]) : undefined;
       if (taken !== undefined) throw new PreparationOutdated(`${taken}; the database gets another one`);
-      const about = { id, role: 'primary', host: HOST, port, template: template() } as const;
+      const about = { id, role: 'primary', host: HOST, port } as const;
       const output = logFile(state.logs, id);
       await table.start(about, { program, args, env: { PATH: searchPath }, cwd: state.database, output });
     },

@@ -44,6 +44,8 @@ const AGENTS = { replication: 'agent', galera: 'galera' } as const;
 const ANSWER_TIMEOUT = 1_000;
 const SHUTDOWN_TIMEOUT = 60_000;
 const HAND_OVER_TIMEOUT = 30_000;
+/** A server that has not worked for a shorter time may only be slow; ms. */
+const BROKEN_AFTER = 10_000;
 const POLL = 20;
 
 export class MachineMembers {
@@ -52,8 +54,8 @@ export class MachineMembers {
   readonly #signal: AbortSignal;
   readonly #watches = new Map<string, ServerWatch>();
   readonly #states = new Map<string, MemberState>();
-  /** Of the others it is not known yet whether they work. */
-  readonly #asked = new Set<string>();
+  /** When each was last seen to work, or first looked at. */
+  readonly #readyAt = new Map<string, number>();
   #prepared: PreparedMembers | undefined;
 
   constructor(parts: DatabaseParts, onChange: () => void, signal: AbortSignal) {
@@ -97,11 +99,17 @@ export class MachineMembers {
         id,
         isReady: state === 'ready',
         isNew: this.#isNew(id),
-        isOutdated: surplus.length === 0 && this.#isAgent(id) && !this.#isCurrent(id, prepared),
+        isOutdated:
+          (surplus.length === 0 || state !== 'ready') && this.#isAgent(id) && !this.#isCurrent(id, prepared),
       })),
     ];
-    const areKnown = members.every(({ id }) => this.#asked.has(id));
-    if (!areKnown || !all.some(({ isOutdated }) => isOutdated)) return [];
+    const now = performance.now();
+    for (const { id, isReady } of all) if (isReady || !this.#readyAt.has(id)) this.#readyAt.set(id, now);
+    const mayBeSlow = all.some(
+      ({ id, isReady, isOutdated }) =>
+        isOutdated && !isReady && now - (this.#readyAt.get(id) ?? now) < BROKEN_AFTER,
+    );
+    if (mayBeSlow || !all.some(({ isOutdated }) => isOutdated)) return [];
     const next = nextToReplace(all, await new FileLeaseStore(leaseFolder(folder)).read());
     return next === undefined ? [] : [next];
   }
@@ -214,8 +222,6 @@ export class MachineMembers {
     } catch {
       this.#states.delete(id);
       return { state: 'unready' };
-    } finally {
-      this.#asked.add(id);
     }
   }
 

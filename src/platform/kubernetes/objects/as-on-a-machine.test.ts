@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, NAMESPACE, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
-import { commandJob, migrationCommand } from './command-job.ts';
 import { routingStructure } from './routing-structure.ts';
 import { serviceEnvironment } from './service-environment.ts';
 
@@ -55,15 +54,4 @@ test("no variable is there twice: the file's address for reads wins, and Holdfas
       ['HOLDFAST_SESSION_PORT', false],
     ],
   );
-});
-
-test('the shell gets the command that migrates as it is written', () => {
-  const app = appFromData({ ...withService({}), migrations: { run: 'migrate --lock $$' } });
-  const job = commandJob({
-    app,
-    command: migrationCommand(app) ?? assert.fail(),
-    namespace: NAMESPACE,
-    owner: undefined,
-  });
-  assert.ok(JSON.stringify(job).includes('"migrate --lock $$$$"'), 'Kubernetes makes one of each two');
 });

@@ -7,7 +7,7 @@ import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec } from './job-spec.ts';
 import { CONTAINER_SECURITY, resources } from './pod-parts.ts';
-import { databaseParts, escaped, routerUrl, serviceEnvironment, type EnvVar } from './service-environment.ts';
+import { databaseParts, routerUrl, serviceEnvironment, type EnvVar } from './service-environment.ts';
 
 export interface MigrationCommand {
   readonly run: string;
@@ -51,7 +51,7 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
   const container = {
     name: 'migrate',
     image: service.image,
-    command: ['/bin/sh', '-c', escaped(run)],
+    command: ['/bin/sh', '-c', run],
     env: environment(app, service),
     resources: resources(service.resources, USUAL_RESOURCES),
     terminationMessagePolicy: 'FallbackToLogsOnError',

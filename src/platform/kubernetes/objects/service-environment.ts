@@ -165,7 +165,7 @@ interface Place {
 }
 
 /** Kubernetes makes one `$` of each `$$`, and a variable's value of `$(NAME)`. */
-export function escaped(value: string): string {
+function escaped(value: string): string {
   return value.replaceAll('$', '$$$$');
 }
 

@@ -77,3 +77,7 @@ test('a server that the primary does not know yet is not waited for', () => {
   assert.equal(next('db-0', 'db-1'), 'db-1');
   assert.equal(next('db-0', 'db-1', 'db-2'), undefined);
 });
+
+test('a primary that does not work is replaced when nobody can take over from it', () => {
+  assert.equal(memberToReplace(SET, pods({ ready: false }, {}, {}), { ...LEASE, standby: null }), 'db-0');
+});
