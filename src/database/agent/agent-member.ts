@@ -225,9 +225,11 @@ export class AgentMember {
     const [server, keeper, { admin }] = [this.#server, this.#keeper, this.#accounts];
     if (isLeading) {
       await running;
-      await passOn(topology, { server, keeper, admin }).catch((error: unknown) =>
-        log(`can't change to ${topology} yet: ${messageOf(error)}`),
-      );
+      await passOn(topology, { server, keeper, admin }).catch((error: unknown) => {
+        log(`can't change to ${topology} yet: ${messageOf(error)}`);
+        // A server that hangs does not end in order either.
+        server.kill();
+      });
     }
     await this.#endServer();
     await running;

@@ -13,9 +13,12 @@ import type { MemberServer, MemberState } from '../replication/member-parts.ts';
 /** How long one statement may take; writes that are under way are waited for. In ms. */
 const ANSWER_TIMEOUT = 10_000;
 
-/** Whether all others are to copy each other in this way, too; undefined: one does not answer. */
+/**
+ * Whether all others are to copy each other in this way, too; undefined: one does not answer. In a Galera cluster they also have to be in
+ * step: a server that is made read-only while another one joins may stand still for ever.
+ */
 export function areAgreed(topology: SeveralServers, others: readonly (MemberState | undefined)[]): boolean {
-  return others.every((state) => state?.wanted === topology);
+  return others.every((state) => state?.wanted === topology && state.galera?.isSynced !== false);
 }
 
 /** To be called when its member does not look after the server any more. The lease says whether it is done. */

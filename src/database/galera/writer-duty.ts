@@ -147,6 +147,7 @@ export class WriterDuty {
         log(`can't hand over to ${wanted}: it is not in step`);
       return false;
     }
+    if (await this.#isAnotherJoining()) return false;
     await this.#close(running);
     const next = {
       primary: wanted,
@@ -157,6 +158,14 @@ export class WriterDuty {
     } as const;
     if (await keeper.insist(next, { epoch })) log(`hands over to ${wanted}`);
     return true;
+  }
+
+  /** A server that is made read-only just then may stand still for ever. */
+  async #isAnotherJoining(): Promise<boolean> {
+    const { others, ask } = this.#parts;
+    return (await Promise.all(others.map(ask))).some(
+      (state) => state?.galera?.runs === true && !state.galera.isPart,
+    );
   }
 
   /** How far the writes have come, and who would follow. */
