@@ -13,7 +13,8 @@ import { promisify } from 'node:util';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { Lease } from '../../src/database/replication/lease.ts';
-import type { ReplicatedDatabase } from './replicated.ts';
+import { begin } from './by-topology.ts';
+import { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites, type WorkUnderWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 import type { Writers } from './writers.ts';
@@ -237,6 +238,37 @@ test('the standby ends while the only other server gets its copy, and the primar
     assert.equal((await database.healthy()).epoch, lease.epoch, database.told());
     database.start(standby);
   }));
+
+test('the primary ends with a change of the schema that nobody has acknowledged, and comes back', async () => {
+  await using database = await ReplicatedDatabase.create();
+  await begin(database);
+  await database.complete();
+  const lease = await database.healthy();
+  const primary = lease.primary ?? '';
+  const [admin, migrator] = [
+    await connected(database, primary, 'holdfast'),
+    await connected(database, primary),
+  ];
+  const answer = async (sql: string): Promise<string> => JSON.stringify((await admin.query(sql))[0]);
+  const replicas = others(database, lease);
+  await Promise.all(replicas.map((id) => end(database, id)));
+  await until(
+    () => 'a heartbeat waits',
+    async () => (await answer('SHOW PROCESSLIST')).includes('semi-sync ACK'),
+  );
+  const before = await answer('SELECT @@gtid_binlog_pos');
+  migrator.query('CREATE TABLE late (id INT)').catch(() => undefined);
+  await until(
+    () => 'the change is in the log behind it',
+    async () => (await answer('SELECT @@gtid_binlog_pos')) !== before,
+  );
+  await end(database, primary);
+  for (const id of replicas) database.start(id);
+  await database.changed(lease.epoch);
+  database.start(primary);
+  await follows(database, primary);
+  assert.match(database.told(), /can't take back/);
+});
 
 for (const who of ['the primary', 'everybody'] as const)
   test(`the lease is out of reach for ${who}`, () =>

@@ -4,12 +4,12 @@
  * dies with the agent. A server that ends by itself is started again, after a pause that grows, and recovers.
  */
 import { once } from 'node:events';
-import { rm, statfs } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import { messageOf } from '../../app/failure.ts';
-import { volumeProblem, type Volume } from '../server/diagnosis.ts';
+import { volumeProblem } from '../server/diagnosis.ts';
 import { pathWithTransfer } from '../galera/transfer.ts';
 import { metricsText } from '../metrics/mysqld-metrics.ts';
 import { showAll } from '../metrics/show-all.ts';
@@ -19,6 +19,7 @@ import type { Meeting } from '../replication/lease-store.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
+import { volumeOf } from '../server/volume.ts';
 import { accountNames, accountsDigest, filesOf, parseAccounts, readAccountFiles } from './account-files.ts';
 import { AgentMember } from './agent-member.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
@@ -204,14 +205,4 @@ function listening({ host }: AgentSettings): { bindAddress?: string } {
 function phaseOf(state: ServerState['state'] | undefined, startsIn: number | undefined): AgentState['state'] {
   if (startsIn !== undefined) return 'failing';
   return state === 'ready' || state === 'unready' ? state : 'starting';
-}
-
-/** None when it can't be asked, which the server notices by itself. */
-async function volumeOf(folder: string): Promise<Volume | undefined> {
-  try {
-    const { bsize, blocks, bavail } = await statfs(folder);
-    return { size: bsize * blocks, free: bsize * bavail };
-  } catch {
-    return undefined;
-  }
 }

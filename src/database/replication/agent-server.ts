@@ -6,7 +6,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { OperationError } from '../../app/failure.ts';
 import type { Account } from '../accounts.ts';
 import type { ChildServer } from '../agent/child-server.ts';
+import { volumeOf } from '../server/volume.ts';
 import { readIfThere, writeFileSafely } from '../../platform/json-file.ts';
+import { CANNOT_TAKE_BACK } from '../server/diagnosis.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
@@ -18,6 +20,8 @@ import { ServerSession } from './server-session.ts';
 
 /** How long a server may take to answer after its start, with a recovery before that; ms. */
 const START_TIMEOUT = 600_000;
+/** A disk with less counts as full; bytes. */
+const LEAST_ROOM = 1_048_576;
 const POLL = 20;
 const CONNECT_TIMEOUT = 2_000;
 
@@ -54,6 +58,7 @@ export class AgentServer implements MemberServer {
   readonly #parts: AgentServerParts;
   /** That which the server has. */
   #certificate: string | undefined;
+  #isUnusable = false;
 
   constructor(parts: AgentServerParts) {
     this.#parts = parts;
@@ -69,7 +74,14 @@ export class AgentServer implements MemberServer {
 
   async hasDataOf(history: string | null): Promise<boolean> {
     if (!existsSync(serverPaths(this.#parts.place.folder).data)) return false;
+    // No replica can start on it.
+    if (this.#isUnusable) return false;
     return history === null || (await readIfThere(this.#history)) === history;
+  }
+
+  async hasRoom(): Promise<boolean> {
+    const { free = Infinity } = (await volumeOf(this.#parts.place.folder)) ?? {};
+    return free > LEAST_ROOM;
   }
 
   async hasHistory(): Promise<boolean> {
@@ -77,6 +89,7 @@ export class AgentServer implements MemberServer {
   }
 
   async noteHistory(history: string | null): Promise<void> {
+    this.#isUnusable = false;
     if (history !== null) await writeFileSafely(this.#history, history);
   }
 
@@ -88,6 +101,7 @@ export class AgentServer implements MemberServer {
     await onStarted(child.pid ?? 0, start);
     const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
     for (;;) {
+      this.#isUnusable = child.life?.exit?.includes(CANNOT_TAKE_BACK) === true;
       if (!this.isRunning) throw new OperationError(child.life?.exit ?? 'MariaDB has ended');
       limit.throwIfAborted();
       const session = await this.connect(await admin(), CONNECT_TIMEOUT).catch(() => undefined);

@@ -93,6 +93,8 @@ export interface MemberServer {
   hasDataOf(history: string | null): Promise<boolean>;
   /** It has been a member before. */
   hasHistory(): Promise<boolean>;
+  /** Its disk is not full. */
+  hasRoom(): Promise<boolean>;
   /** From now on its data belongs to this one. */
   noteHistory(history: string | null): Promise<void>;
   /** Replaces the data by a copy of another member's. */

@@ -168,9 +168,13 @@ export class PrimaryDuty {
 
   /** First nobody is named any more, then others may acknowledge: whoever is named has everything. */
   async #dismiss(lease: Lease, { session }: Running, why: string): Promise<void> {
-    const { keeper, log, clock, replica } = this.#parts;
+    const { keeper, log, clock, replica, server } = this.#parts;
     const { id = '' } = lease.standby ?? {};
-    // A server that can't write itself, as with a full disk, hangs here. So it is ended with the standby named, which takes over.
+    // A server that can't write itself is ended with the standby named, which takes over: here, or when it hangs below.
+    if (!(await server.hasRoom())) {
+      log('ends its server: its disk is full');
+      return server.kill();
+    }
     await allowOnly(session, this.#accounts(), [replica(id).user]);
     if (!(await keeper.change({ standby: null }, lease))) return;
     await allowOnly(session, this.#accounts(), this.#accounts());

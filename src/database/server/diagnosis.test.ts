@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diagnose, volumeProblem } from './diagnosis.ts';
+import { CANNOT_TAKE_BACK, diagnose, volumeProblem } from './diagnosis.ts';
 
 /** What MariaDB 10.11 wrote in each case. */
 const cases: readonly (readonly [cause: RegExp, words: string, log: string])[] = [
@@ -77,4 +77,10 @@ test('a volume is nearly full when little is left, both in bytes and as a share'
   assert.equal(volumeProblem({ size: 1_000 * gigabyte, free: gigabyte }), undefined);
   assert.equal(volumeProblem({ size: gigabyte, free: gigabyte / 10 }), undefined);
   assert.match(volumeProblem({ size: gigabyte, free: 0 }) ?? '', /0 of 1024 MiB are free/);
+});
+
+test('a log of writes that cannot be cut is not taken for a lack of memory', () => {
+  const log = `0 [ERROR] Cannot truncate the binary log to file:./binlog.000001 pos:337810 as unsafe statement is found
+0 [ERROR] Crash recovery failed. Either correct the problem (if it's, for example, out of memory error) and restart`;
+  assert.ok(diagnose({ code: 1, signal: null, log }).includes(CANNOT_TAKE_BACK));
 });

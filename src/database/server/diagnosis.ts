@@ -7,6 +7,9 @@ export interface ServerExit {
   readonly log: string;
 }
 
+/** As a former primary that ended in the middle of a migration. */
+export const CANNOT_TAKE_BACK = "it can't take back a change of the schema that nobody has acknowledged";
+
 /** Looked for in this order: a cause before what follows from it. */
 const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
   [
@@ -21,6 +24,7 @@ const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
     /Unsupported redo log format|Upgrade after a crash is not supported|redo log was created with/i,
     'the data is of another MariaDB version and was not shut down cleanly there: use the image that it was last used with',
   ],
+  [/Cannot truncate the binary log/i, CANNOT_TAKE_BACK],
   [
     /Cannot allocate memory|Out of memory|\berrno: 12\b/i,
     'there is not enough memory: give the database more, or a smaller buffer pool',

@@ -88,9 +88,10 @@ export class ServerSupervisor {
   async stop(within: number, hurry: AbortSignal): Promise<void> {
     const { process } = this.#parts;
     await this.#starting?.catch(() => undefined);
-    // One that still joins a Galera cluster may hang at SIGTERM, and has no writes of its own.
-    const joins = this.#given?.galera !== undefined && process.life?.readyAt === undefined;
-    if (isRunning(process.life)) process.signal(joins ? 'SIGKILL' : 'SIGTERM');
+    // A member that still starts may hang at SIGTERM, and has taken no writes yet.
+    const { galera, replication } = this.#given ?? {};
+    const starts = (galera ?? replication) !== undefined && process.life?.readyAt === undefined;
+    if (isRunning(process.life)) process.signal(starts ? 'SIGKILL' : 'SIGTERM');
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(within)]);
     while (isRunning(process.life)) {
       if (limit.aborted) process.signal('SIGKILL');

@@ -170,6 +170,7 @@ export class SimulatedAgent {
         data.relay = [];
       },
       hasDataOf: async (history) => dataNow().isThere && (history === null || dataNow().history === history),
+      hasRoom: async () => !this.data.isFull,
       hasHistory: async () => dataNow().history !== undefined,
       noteHistory: async (history) => {
         if (history !== null) dataNow().history = history;
