@@ -250,6 +250,7 @@ test('the primary ends with a change of the schema that nobody has acknowledged,
     await connected(database, primary),
   ];
   const answer = async (sql: string): Promise<string> => JSON.stringify((await admin.query(sql))[0]);
+  for (let id = 1; id <= 20; id += 1) await migrator.query('INSERT INTO written VALUES (?)', [id]);
   const replicas = others(database, lease);
   await Promise.all(replicas.map((id) => end(database, id)));
   await until(

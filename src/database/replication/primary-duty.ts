@@ -53,6 +53,7 @@ interface Candidate {
 export class PrimaryDuty {
   readonly #parts: MemberParts;
   #given = -1;
+  #givenAt = 0;
   /** When writes last got on, when one was last nudged, and since when the standby is not as it should be. */
   #movedAt = 0;
   #nudgedAt = 0;
@@ -88,6 +89,17 @@ export class PrimaryDuty {
       await this.#writeAlone(lease, waiting, running);
     } else if (await this.#lacks(lease.standby, running, now))
       await this.#dismiss(lease, running, 'it does not acknowledge writes');
+    // Not even heartbeats get through, though nothing waits: they may be refused.
+    else if (now - this.#givenAt > PRIMARY_TIMING.stall) await this.#endWhenFull();
+  }
+
+  /** @returns whether its server was ended */
+  async #endWhenFull(): Promise<boolean> {
+    const { server, log } = this.#parts;
+    if (await server.hasRoom()) return false;
+    log('ends its server: its disk is full');
+    server.kill();
+    return true;
   }
 
   /**
@@ -140,6 +152,7 @@ export class PrimaryDuty {
   /** A replica that was connected before acknowledgements began gives none for what came until then: another write frees both. */
   #free({ given, waiting, replicas }: Acknowledgements, now: number): void {
     if (given !== this.#given || waiting === 0) this.#movedAt = now;
+    if (given !== this.#given) this.#givenAt = now;
     this.#given = given;
     const { nudge: after, nudgeAgain } = PRIMARY_TIMING;
     if (now - this.#movedAt <= after || replicas === 0 || now - this.#nudgedAt <= nudgeAgain) return;
@@ -168,13 +181,10 @@ export class PrimaryDuty {
 
   /** First nobody is named any more, then others may acknowledge: whoever is named has everything. */
   async #dismiss(lease: Lease, { session }: Running, why: string): Promise<void> {
-    const { keeper, log, clock, replica, server } = this.#parts;
+    const { keeper, log, clock, replica } = this.#parts;
     const { id = '' } = lease.standby ?? {};
     // A server that can't write itself is ended with the standby named, which takes over: here, or when it hangs below.
-    if (!(await server.hasRoom())) {
-      log('ends its server: its disk is full');
-      return server.kill();
-    }
+    if (await this.#endWhenFull()) return;
     await allowOnly(session, this.#accounts(), [replica(id).user]);
     if (!(await keeper.change({ standby: null }, lease))) return;
     await allowOnly(session, this.#accounts(), this.#accounts());

@@ -5,7 +5,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { OperationError } from '../../app/failure.ts';
+import { messageOf, OperationError } from '../../app/failure.ts';
 import type { Account } from '../accounts.ts';
 import { serverPaths } from '../single-server.ts';
 import type { ServerSession } from './server-session.ts';
@@ -41,7 +41,11 @@ export async function replayRelayLog(server: ServerSession, place: ReplayPlace):
       const { stdout } = reader.child;
       const { stdin } = client.child;
       if (stdout === null || stdin === null) throw new OperationError('no way to the server');
-      const [, said, answered] = await Promise.all([pipeline(stdout, stdin), reader.done, client.done]);
+      const [, said, answered] = await Promise.all([
+        pipeline(stdout, stdin),
+        reader.done.catch(unlessApplied),
+        client.done,
+      ]);
       const wrong = `${said}\n${answered}`
         .split('\n')
         .filter((line) => line.trim() !== '' && !HARMLESS.test(line));
@@ -49,4 +53,15 @@ export async function replayRelayLog(server: ServerSession, place: ReplayPlace):
     });
   if ((await server.text('@@GLOBAL.gtid_binlog_pos')) !== applied)
     await server.run('SET GLOBAL gtid_slave_pos = @@GLOBAL.gtid_binlog_pos');
+}
+
+/** mariadb-binlog also fails when the logs have nothing behind what is applied, and then says only that. */
+function unlessApplied(error: unknown): string {
+  if (
+    /^mariadb-binlog failed: ERROR: Binary logs never reached expected GTID state of [\d-]+$/.test(
+      messageOf(error),
+    )
+  )
+    return '';
+  throw error;
 }
