@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { LedProxies } from './led-proxies.ts';
 
 test('a proxy leads clients to a member until it is told otherwise, or has ended', () => {
@@ -15,4 +16,12 @@ test('a proxy leads clients to a member until it is told otherwise, or has ended
   assert.equal(proxies.count, 1, 'it may still wait for an answer');
   now = 1_600;
   assert.equal(proxies.count, 0);
+});
+
+test('an agent that has just started waits for the proxies that the one before it may have led', async () => {
+  let now = 300;
+  const withdrawn = new LedProxies(() => now).withdrawn();
+  assert.equal(await Promise.race([withdrawn, turn('waits')]), 'waits');
+  now = 1_600;
+  await withdrawn;
 });

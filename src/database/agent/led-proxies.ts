@@ -1,6 +1,6 @@
 /**
- * Which proxies were last told that connections for writes belong to this member. Whoever hands over waits until each of them knows
- * better: until then it leads new clients here, who would read old data once another server takes writes.
+ * Which proxies were last told that connections for writes belong to this member. Whoever hands over, or comes back after a crash,
+ * waits until each of them knows better: until then it leads new clients here, who would read old data.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -13,7 +13,7 @@ export class LedProxies {
   /** By address, with when they were told so. */
   readonly #led = new Map<string, number>();
 
-  /** @param clock monotonic; ms */
+  /** @param clock ms since this agent's process has started */
   constructor(clock: () => number) {
     this.#clock = clock;
   }
@@ -29,8 +29,8 @@ export class LedProxies {
     return [...this.#led.values()].filter((at) => now - at < GONE).length;
   }
 
-  /** Resolves when nobody is led here any more. */
+  /** Resolves when nobody is led here any more, also not by what the agent before this one has said. */
   async withdrawn(): Promise<void> {
-    while (this.count > 0) await delay(POLL);
+    while (this.count > 0 || this.#clock() < GONE) await delay(POLL);
   }
 }

@@ -159,6 +159,7 @@ export class GaleraMember implements Tending {
       case 'copy':
         return this.#copy(next.from);
       case 'join':
+        await this.#parts.withdrawn();
         return this.#start(false);
       case 'begin':
       case 'begin-anew':

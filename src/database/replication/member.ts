@@ -164,13 +164,14 @@ export class Member {
   }
 
   async #startReplica(lease: Lease): Promise<void> {
-    const { server, others } = this.#parts;
+    const { server, others, withdrawn } = this.#parts;
     const primary = others.find(({ id }) => id === lease.primary);
     if (!(await server.hasDataOf(lease.history))) {
       if (lease.state !== 'active' || primary === undefined) return;
       await server.copyFrom(primary);
       await server.noteHistory(lease.history);
     }
+    await withdrawn();
     const running = await this.#start('replica');
     this.#role = 'replica';
     this.#replica.begin();

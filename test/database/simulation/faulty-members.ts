@@ -21,7 +21,7 @@ const { change } = LeaseKeeper.prototype;
 /** Each with a run from which on it soon shows. */
 export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; readonly seed: number }>> = {
   'a member that does what it decided by an older lease': {
-    seed: 48,
+    seed: 67,
     makeFaulty: replacing(LeaseKeeper.prototype, 'change', {
       value: function (this: LeaseKeeper, ...[next, basis]: Parameters<typeof change>) {
         return change.call(this, next, this.lease ?? basis);
@@ -29,19 +29,19 @@ export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; reado
     }),
   },
   'a primary that acknowledges alone': {
-    seed: 3,
+    seed: 1,
     makeFaulty: replacing(SimulatedMariadb.prototype, 'waitForReplica', {
       value: () => undefined,
     }),
   },
   'a primary that goes on when its right has ended': {
-    seed: 4,
+    seed: 1,
     makeFaulty: replacing(LeaseKeeper.prototype, 'validFor', {
       get: () => Infinity,
     }),
   },
-  'a primary that hands over while clients are led to it': {
-    seed: 6,
+  'a primary that becomes a replica while clients are led to it': {
+    seed: 1,
     makeFaulty: replacing(LedProxies.prototype, 'withdrawn', {
       value: () => Promise.resolve(),
     }),

@@ -56,7 +56,8 @@ export class SimulatedAgent {
     this.process = new SimulatedProcess();
     const { time } = this.#about;
     time.as(this.process, () => {
-      const proxies = new LedProxies(() => time.now);
+      const started = time.now;
+      const proxies = new LedProxies(() => time.now - started);
       this.#proxies = proxies;
       this.#member = this.#makeMember(proxies);
       void this.#member.run(new AbortController().signal);
@@ -154,7 +155,8 @@ export class SimulatedAgent {
       },
       kill: () => own()?.kill(),
       start: async (as, life) => {
-        await pause(time, 50 + 500 * random.next());
+        // Often sooner than a proxy notices that it was gone.
+        await pause(time, 5 + 550 * random.next() ** 3);
         if (dataNow().isFull) throw new Error('ENOSPC: no space left on device');
         this.#startServer(as, life);
       },
