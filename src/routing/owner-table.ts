@@ -57,7 +57,7 @@ export function ownerOfSlot(table: OwnerTable, slot: number): string | undefined
 }
 
 /** How many slots each owner has, in the order of `owners`. */
-export function slotCounts(table: OwnerTable): number[] {
+export function slotCounts(table: Pick<OwnerTable, 'owners' | 'slots'>): number[] {
   const counts = new Uint32Array(table.owners.length);
   countPlaces(counts, table.slots);
   return Array.from(counts);
@@ -65,9 +65,10 @@ export function slotCounts(table: OwnerTable): number[] {
 
 /** As all loops over all slots, a function of its own: V8 makes it as fast as it can be. */
 function countPlaces(counts: Uint32Array, places: Uint16Array): void {
-  for (let slot = 0; slot < places.length; slot += 1) {
-    const place = places[slot] ?? NOBODY;
-    if (place < counts.length) counts[place] = (counts[place] ?? 0) + 1;
+  for (let from = 0, to = 0; from < places.length; from = to) {
+    const place = places[from] ?? NOBODY;
+    while (to < places.length && places[to] === place) to += 1;
+    if (place < counts.length) counts[place] = (counts[place] ?? 0) + to - from;
   }
 }
 

@@ -17,7 +17,7 @@ import { migrationJob, type JobExtent } from './objects/migration-job.ts';
 import { ownersData } from './objects/owners-data.ts';
 import { labelsOf, namesOf } from './objects/names.ts';
 import type { Images } from './objects/pod-parts.ts';
-import { wantedObjects, type ClusterPrepared } from './objects/prepared.ts';
+import { wantedObject, type ClusterPrepared } from './objects/prepared.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
 import { scaleAnnotations } from './wishes.ts';
 import type { AppObject, ConfigMap, Deployment } from './observe/kinds.ts';
@@ -92,9 +92,7 @@ export class ClusterWrites {
     inForce: ClusterPrepared = wanted,
   ): Promise<void> {
     if (await this.#database.apply({ object, name }, wanted, inForce)) return;
-    const found = wantedObjects(wanted, inForce).find(
-      ({ manifest: m }) => m.kind === object && m.metadata.name === name,
-    );
+    const found = wantedObject(wanted, inForce, { kind: object, name });
     if (found === undefined) return;
     const live = this.#live(found.manifest);
     const next = keepingReplicas(found.manifest, live);

@@ -7,7 +7,7 @@
  * free, so those members' are that have the most to lose by rounding down, which makes the moves minimal;
  * beyond that the largest remainders are, as in Hamilton's method of apportionment.
  */
-import { NOBODY, type OwnerTable } from '../owner-table.ts';
+import { NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { following, inOrder, type Member } from './member.ts';
 import { dealOut, shortestStretches } from './stretches.ts';
@@ -21,10 +21,11 @@ export function steadyTable(
   const ordered = inOrder(members);
   const owners = ordered.map(({ id }) => id);
   const slots = keptSlots(previous, owners);
-  const counts = countsOf(slots, owners.length);
+  const counts = slotCounts({ owners, slots });
   const shares = sharesOf(ordered, counts);
   release(slots, counts, shares);
-  handOut(slots, shares);
+  const room = shares.map((share, owner) => Math.max(0, share - (counts[owner] ?? 0)));
+  dealOut(slots, freeSlots(slots), room);
   return following(previous, service, owners, slots);
 }
 
@@ -40,17 +41,8 @@ function keptSlots(previous: OwnerTable | undefined, owners: readonly string[]):
   return slots;
 }
 
-function countsOf(slots: Uint16Array, owners: number): Uint32Array {
-  const counts = new Uint32Array(owners);
-  for (let slot = 0; slot < slots.length; slot += 1) {
-    const owner = slots[slot] ?? NOBODY;
-    if (owner !== NOBODY) counts[owner] = (counts[owner] ?? 0) + 1;
-  }
-  return counts;
-}
-
 /** How many slots each member is to have, in whole numbers that add up to all of them. */
-function sharesOf(members: readonly Member[], counts: Uint32Array): Uint32Array {
+function sharesOf(members: readonly Member[], counts: readonly number[]): Uint32Array {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   const shares = Uint32Array.from(members, ({ weight }) => Math.floor((SLOTS * weight) / sum));
   const rest = shares.reduce((left, share) => left - share, SLOTS);
@@ -70,8 +62,9 @@ function sharesOf(members: readonly Member[], counts: Uint32Array): Uint32Array 
 }
 
 /** Frees what members have above their shares. */
-function release(slots: Uint16Array, counts: Uint32Array, shares: Uint32Array): void {
+function release(slots: Uint16Array, counts: readonly number[], shares: Uint32Array): void {
   const surplus = Array.from(counts, (count, owner) => count - (shares[owner] ?? 0));
+  if (surplus.every((count) => count <= 0)) return;
   const held = surplus.map((): number[] => []);
   slots.forEach((owner, slot) => {
     if ((surplus[owner] ?? 0) > 0) held[owner]?.push(slot);
@@ -79,16 +72,6 @@ function release(slots: Uint16Array, counts: Uint32Array, shares: Uint32Array): 
   surplus.forEach((count, owner) => {
     for (const slot of shortestStretches(held[owner] ?? [], count)) slots[slot] = NOBODY;
   });
-}
-
-/** Deals the free slots out to members that have room left. */
-function handOut(slots: Uint16Array, shares: Uint32Array): void {
-  const held = countsOf(slots, shares.length);
-  dealOut(
-    slots,
-    freeSlots(slots),
-    shares.map((share, owner) => share - (held[owner] ?? 0)),
-  );
 }
 
 function freeSlots(slots: Uint16Array): number[] {

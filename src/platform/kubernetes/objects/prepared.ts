@@ -8,13 +8,29 @@ export interface ClusterPrepared extends Prepared {
   readonly objects: readonly WantedObject[];
 }
 
-/** The database follows what is wanted, services and routes what is in force. */
 export function wantedObjects(wanted: ClusterPrepared, inForce: ClusterPrepared): WantedObject[] {
+  return chosen(wanted, inForce).map(stamped);
+}
+
+/** One of them, without the cost of marking all. */
+export function wantedObject(
+  wanted: ClusterPrepared,
+  inForce: ClusterPrepared,
+  { kind, name }: { readonly kind: string; readonly name: string },
+): WantedObject | undefined {
+  const found = chosen(wanted, inForce).find(
+    ({ manifest }) => manifest.kind === kind && manifest.metadata.name === name,
+  );
+  return found && stamped(found);
+}
+
+/** The database follows what is wanted, services and routes what is in force. */
+function chosen(wanted: ClusterPrepared, inForce: ClusterPrepared): WantedObject[] {
   const isFoundation = ({ phase }: WantedObject): boolean => phase === 'database';
   return [
     ...withStillUsed(wanted.objects.filter(isFoundation), inForce.objects.filter(isFoundation)),
     ...inForce.objects.filter((object) => !isFoundation(object)),
-  ].map(stamped);
+  ];
 }
 
 /** What is in force keeps what it was started with, be it a whole database, until something else is in force. */

@@ -6,7 +6,7 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { databaseTrial } from '../objects/database-trial.ts';
 import type { About, Manifest } from '../objects/manifest.ts';
 import { databaseServers, namesOf } from '../objects/names.ts';
-import { wantedObjects, type ClusterPrepared } from '../objects/prepared.ts';
+import { wantedObject, type ClusterPrepared } from '../objects/prepared.ts';
 import { driftOf } from './drift.ts';
 import { holds, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
@@ -26,9 +26,7 @@ export function trialJob(
   owner?: About['owner'],
 ): Manifest | undefined {
   if (hasSeveralServers(wanted.app.database)) return undefined;
-  const isSet = ({ kind, metadata }: Manifest): boolean =>
-    kind === 'StatefulSet' && metadata.name === namesOf(name).database;
-  const set = wantedObjects(wanted, inForce).find(({ manifest }) => isSet(manifest))?.manifest;
+  const set = wantedObject(wanted, inForce, { kind: 'StatefulSet', name: namesOf(name).database })?.manifest;
   const live = view.get('StatefulSet', { namespace, name: namesOf(name).database });
   if (set === undefined || live === undefined || driftOf(set, live) === undefined) return undefined;
   const works = databaseServers(wanted.app).some(({ pod }) => {
