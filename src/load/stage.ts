@@ -24,6 +24,8 @@ export interface StageInput extends StagePlan {
 /** With more requests under way than the load brings in this many times the wanted latency, the answers stay away. */
 const BACKLOG = 5;
 const LEAST_BACKLOG = 50;
+/** For a wanted latency below this, it matters when a request is sent a ms late; ms. */
+const EXACT_BELOW = 20;
 
 export class Stage {
   readonly #input: StageInput;
@@ -62,7 +64,7 @@ export class Stage {
         isCounting = true;
       }
       for (; next <= now && next < end; next += this.#gap()) this.#fire(next, next >= counted);
-      await pause(Math.min(next, end) - performance.now());
+      await pause(Math.min(next, end) - performance.now(), within);
     }
     const ended = performance.now();
     this.#isCutShort = ended < end;
@@ -110,11 +112,11 @@ export class Stage {
   }
 }
 
-/** A timer takes whole ms, at least one. */
-function pause(ms: number): Promise<void> {
+/** A timer is up to a ms late. To be exact the process has to stay awake, on a processor that the application then lacks. */
+function pause(ms: number, within: number): Promise<void> {
   return new Promise((resolve) => {
-    if (ms < 1) setImmediate(resolve);
-    else setTimeout(resolve, ms);
+    if (ms < 1 && within < EXACT_BELOW) setImmediate(resolve);
+    else setTimeout(resolve, Math.max(1, ms));
   });
 }
 
