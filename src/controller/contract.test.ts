@@ -168,6 +168,18 @@ test('the next set waits for a contract that comes by itself, and not for one th
   assert.equal(waitsForContract(input({ desired: { wanted: { ...TWO } } })), undefined, 'the same files');
 });
 
+test('a contract that has begun is carried through before other files come into force', () => {
+  const instances = [instance('pages-3', 'p2', { state: 'starting', failed: true })];
+  const back = { instances, migrations: { set: 'set1' }, desired: { wanted: ONE } };
+  assert.deepEqual(planMigrations(input(back)).steps, [{ kind: 'admit' }]);
+  assert.deepEqual(planContract(input(back)).steps, []);
+  const begun = { ...back, desired: { wanted: ONE, contracting: 'set2' } };
+  assert.deepEqual(planMigrations(input(begun)).steps, []);
+  assert.equal(planContract(input(begun)).steps.length, 1);
+  const failed = input({ ...begun, contract: { ...PENDING, state: 'held' } });
+  assert.deepEqual(planMigrations(failed).steps, [{ kind: 'admit' }]);
+});
+
 test('only a database that no version works on gets everything at once', () => {
   const extent = (desired: Partial<Desired>, instances: readonly InstanceObservation[]): unknown => {
     const migrations: MigrationsObservation = { state: 'unknown', applied: 0, pending: 5 };

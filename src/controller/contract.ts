@@ -64,6 +64,7 @@ export function contractInForce({ desired, observed }: ContractFacts): ContractO
 export function contractObstacle({ desired, observed }: ContractFacts): string | undefined {
   const { inForce, accepted } = desired;
   if (inForce === undefined) return 'waits until a version is in force';
+  if (hasBegunContract(desired)) return undefined;
   const older = observed.instances.filter((instance) => isOlder(instance, inForce)).map(({ id }) => id);
   if (older.length > 0) return `waits for instances of an older version to end: ${older.join(', ')}`;
   const missing = inForce.app.services.flatMap(({ name }) => missingOf(name, inForce, { desired, observed }));
@@ -72,6 +73,11 @@ export function contractObstacle({ desired, observed }: ContractFacts): string |
   // Where releases are rolled back, that is over only once this one is accepted.
   if (observed.rollouts !== undefined && inForce !== accepted) return 'waits until the release is accepted';
   return undefined;
+}
+
+/** From then on it may take effect at any moment, also by a controller that has stood still since. So it is carried through. */
+export function hasBegunContract({ inForce, contracting }: Desired): boolean {
+  return contracting !== undefined && contracting === inForce?.migrationSet;
 }
 
 /** It runs, or may run, and was not made from what is in force. */
@@ -120,7 +126,8 @@ export function waitsForContract(facts: ContractFacts): string | undefined {
   const { wanted, inForce } = facts.desired;
   if (inForce === undefined || wanted.migrationSet === inForce.migrationSet) return undefined;
   const state = contractInForce(facts)?.state;
-  if (state === undefined || !COMES_BY_ITSELF.has(state) || isFailing(inForce, facts)) return undefined;
+  if (state === undefined || !COMES_BY_ITSELF.has(state)) return undefined;
+  if (isFailing(inForce, facts) && !hasBegunContract(facts.desired)) return undefined;
   const reason = contractStatus(facts)?.reason ?? 'it is not known yet whether there is one';
   return `wait for the contract of the release in force, which ${reason}`;
 }

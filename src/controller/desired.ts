@@ -12,6 +12,8 @@ export interface Desired {
   readonly accepted?: Prepared;
   /** Why what is wanted was rolled back; it does not come into force again before it changes. */
   readonly refused?: string;
+  /** The set of migrations whose contract has begun. */
+  readonly contracting?: string;
   /** Instances asked for by `scale`, by service. */
   readonly scale: Readonly<Record<string, number>>;
 }

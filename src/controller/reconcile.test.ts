@@ -294,6 +294,50 @@ test('a controller that hears late of a release takes nothing of it back', async
   await assert.rejects(heardLate({ variant: actsUnconfirmed }), /the secret .* was changed/);
 });
 
+/** The other controller has not heard that the second release is in force. */
+async function heardLateOfRelease(options: SimulationOptions): Promise<void> {
+  const simulation = await installed(FIRST, options);
+  simulation.release({ ...FIRST, number: 2 });
+  await step(simulation, 2);
+  const hears = simulation.kinds.filter((kind) => kind !== 'ConfigMap');
+  simulation.release({ ...SECOND, more: false });
+  await disturb(simulation, [{ act: 'round', who: 1, hears }]);
+  assert.match(JSON.stringify(simulation.deployment('login').spec), /login:2\.1/, 'it was taken back');
+}
+
+test('a controller that hears late of what is in force brings no earlier release back', async () => {
+  await heardLateOfRelease({});
+  await assert.rejects(heardLateOfRelease({ variant: actsUnconfirmed }), /it was taken back/);
+});
+
+test('a controller that stands still before a contract does not apply it to the release that was gone back to', async () => {
+  for (const atWrite of [0, 1]) {
+    const simulation = await installed();
+    const [hears, next] = [simulation.kinds, { ...SECOND, more: false }];
+    simulation.release(next);
+    for (let round = 0; releaseOf(simulation.memory.accepted, [FIRST, next]) !== next; round += 1) {
+      assert.ok(round < MOST_WRITES, 'it is accepted');
+      await step(simulation, 1);
+    }
+    const rounds = Array.from({ length: 12 }, (): Disturbance[] => [
+      { act: 'round', who: 1, hears },
+      { act: 'tick' },
+    ]);
+    const freeze = { act: 'freeze', who: 0, atWrite } as const;
+    // A release that fails is not waited for.
+    const fails = { ...next, kind: 'never-ready' } as const;
+    await disturb(simulation, [
+      freeze,
+      { act: 'release', release: fails },
+      ...rounds.slice(0, 2).flat(),
+      { act: 'release', release: FIRST },
+      ...rounds.flat(),
+    ]);
+    await simulation.settle();
+    assert.equal(releaseOf(simulation.memory.accepted, [FIRST, next]), FIRST);
+  }
+});
+
 const actsUnconfirmed: Variant = (platform) => ({
   prepare: (app) => platform.prepare(app),
   observe: (wanted, inForce) => platform.observe(wanted, inForce),

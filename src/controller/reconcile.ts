@@ -28,7 +28,7 @@ export interface RoundPlatform<P extends Prepared> {
   /** @throws UserError for what the application names and the place lacks */
   prepare(app: App): P;
   observe(wanted: P, inForce: P | undefined): Promise<Observation>;
-  /** Makes sure that what is wanted is still what the round began with. @throws when it is not */
+  /** Makes sure that what is wanted and in force is still what the round began with. @throws when it is not */
   confirm(): Promise<void>;
   apply(step: ClusterStep, wanted: P, inForce: P | undefined): Promise<void>;
   tables(): Readonly<Record<string, OwnerTable>>;
@@ -131,11 +131,18 @@ async function carryOut<P extends Prepared>(
       done(step);
       break;
     }
+    await noteContract(step, settings, store);
     const refusal = await refusalOf(platform.apply(step, desired.wanted, desired.inForce));
     if (refusal === undefined) done(step);
     else denied.set(partOf(step), refusal);
   }
   return denied.size === 0 ? undefined : [...denied.values()].join('\n');
+}
+
+/** Kept with what is in force, so that of a contract and another release only the one that comes first can be saved. */
+async function noteContract(step: ClusterStep, settings: Settings, store: SettingsStore): Promise<void> {
+  if (step.kind === 'contract' && settings.contracting !== step.set)
+    await store.save({ ...settings, contracting: step.set });
 }
 
 /** At first the wanted instances are started before their migrations are applied, and wait for those. */
@@ -184,8 +191,8 @@ function prepared<P extends Prepared>(
       ? { problem: attempted.message, lacksSecret: attempted instanceof SecretIsMissing }
       : {};
   if (wanted === undefined) return problem;
-  const { scale, refused } = settings;
-  const known = defined({ inForce, accepted: usable(platform, settings.accepted), refused });
+  const { scale, refused, contracting } = settings;
+  const known = defined({ inForce, accepted: usable(platform, settings.accepted), refused, contracting });
   return { desired: { wanted, scale, ...known }, ...problem };
 }
 
@@ -212,8 +219,10 @@ function settingsAfter(step: ReleaseStep, settings: Settings, desired: Desired):
   const { refused: _, ...kept } = settings;
   const { wanted, inForce, accepted } = desired;
   switch (step.kind) {
-    case 'admit':
-      return { ...kept, inForce: wanted.app };
+    case 'admit': {
+      const { contracting, ...others } = kept;
+      return { ...(contracting === wanted.migrationSet ? kept : others), inForce: wanted.app };
+    }
     case 'accept':
       return { ...kept, ...defined({ accepted: inForce?.app }) };
     case 'roll-back':

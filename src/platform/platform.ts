@@ -76,6 +76,8 @@ export interface Settings {
   /** What everything was last ready with, and why what is wanted was rolled back; on a cluster. */
   readonly accepted?: App;
   readonly refused?: string;
+  /** The set of migrations whose contract has begun. */
+  readonly contracting?: string;
   readonly scale: Readonly<Record<string, number>>;
   /** How often each service was restarted by hand; part of its template. */
   readonly restarts: Readonly<Record<string, number>>;

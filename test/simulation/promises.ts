@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
-import type { ConfigMap, Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { holds, type ConfigMap, type Job, type Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 import type { SimulatedKubernetes } from './simulated-kubernetes.ts';
 
@@ -40,6 +40,11 @@ export class Promises {
   readonly #epochs = new Map<string, number>();
   /** Releases with which all services were ready at some moment. */
   readonly #ready = new Set<string>();
+  /** Releases that were wanted while none was in force. Their pods are made at once, and wait for the migrations. */
+  readonly #first = new Set<string>();
+  /** Files of releases that were accepted, and those whose contract is applied. */
+  readonly #accepted = new Set<string>();
+  readonly #contracted = new Set<string>();
   #memory: Memory = {};
   #spec: unknown;
 
@@ -70,39 +75,63 @@ export class Promises {
   /** What a new spec does not need may go. */
   #checkApp({ spec }: Manifest): void {
     this.#spec = spec;
+    if (this.#memory.inForce === undefined) this.#first.add(this.#names.releaseIn(spec));
     for (const values of this.#secrets.values())
       for (const key of values.keys()) if (!this.#names.needs(spec, key)) values.delete(key);
   }
 
   #checkSecret({ metadata: { name }, data = {} }: Manifest & Secret): void {
     for (const [key, value] of this.#secrets.get(name) ?? [])
-      assert.equal(data[key], value, `the secret ${key} of ${name} was changed`);
+      if (!this.#isDeadUrl(name, value))
+        assert.equal(data[key], value, `the secret ${key} of ${name} was changed`);
     const needed = Object.entries(data).filter(([key]) => this.#names.needs(this.#spec, key));
     this.#secrets.set(name, new Map(needed));
   }
 
+  /** A URL follows its password, which is made anew for a service that was removed and has come back. */
+  #isDeadUrl(secret: string, value: string): boolean {
+    if (!secret.endsWith('-urls')) return false;
+    const passwords = this.#api.get('Secret', { name: secret.replace(/urls$/, 'database') }) as
+      | Secret
+      | undefined;
+    return !Object.values(passwords?.data ?? {}).includes(btoa(new URL(atob(value)).password));
+  }
+
   #checkDeployment(deployment: Manifest): void {
     const release = this.#names.releaseOf(imageOf(deployment));
-    if (release === '' || this.#memory.inForce === undefined) return;
+    if (release === '' || this.#first.has(release)) return;
+    this.#checkMigrated(deployment.metadata.name, release);
+  }
+
+  #checkMigrated(what: string, release: string): void {
     const files = this.#names.filesOf(release);
     assert.ok(
       this.#kubernetes.migrated.has(files),
-      `${deployment.metadata.name} was brought to release ${release} before ${files} was applied`,
+      `${what} was brought to release ${release} before ${files} was applied`,
     );
   }
 
-  /** A contract begins when its release was accepted, and no pod of another one is left. */
-  #checkJob(job: Manifest): void {
-    if (job.metadata.annotations?.[ANNOTATIONS.phase] !== 'contract' || job['status'] !== undefined) return;
-    const { inForce, accepted } = this.#memory;
-    const release = this.#names.releaseIn(inForce);
-    const about = `the contract of release ${release}`;
-    assert.equal(digest(accepted ?? null), digest(inForce ?? null), `${about} began before it was accepted`);
-    const others = this.#api
+  /**
+   * A contract begins when a release with its files was accepted, and while nothing with other files runs or is in force. A Job
+   * that comes after it is applied finds nothing to do.
+   */
+  #checkJob(job: Manifest & Job): void {
+    if (job.metadata.annotations?.[ANNOTATIONS.phase] !== 'contract') return;
+    const files = filesIn(job);
+    if (holds(job, 'Complete')) this.#contracted.add(files);
+    if (job.status !== undefined || this.#contracted.has(files)) return;
+    assert.ok(this.#accepted.has(files), `the contract of ${files} began before its release was accepted`);
+    assert.deepEqual(this.#filesInUse(), [files], `the contract of ${files} began beside other versions`);
+  }
+
+  /** Those in force first. */
+  #filesInUse(): string[] {
+    const { releaseIn, releaseOf, filesOf } = this.#names;
+    const running = this.#api
       .all('Pod')
-      .map((pod) => this.#names.releaseOf(podImageOf(pod)))
-      .filter((other) => other !== '' && other !== release);
-    assert.deepEqual(others, [], `${about} began beside older instances`);
+      .map((pod) => releaseOf(podImageOf(pod)))
+      .filter(Boolean);
+    return [...new Set([releaseIn(this.#memory.inForce), ...running].map(filesOf))];
   }
 
   #checkMap({ metadata, data = {} }: Manifest & ConfigMap): void {
@@ -122,6 +151,7 @@ export class Promises {
 
   #checkMemory(memory: Memory): void {
     const { releaseIn } = this.#names;
+    if (memory.inForce !== undefined) this.#checkMigrated('the application', releaseIn(memory.inForce));
     const before = this.#memory.refused;
     if (before !== undefined && before.spec === digest(this.#spec)) {
       assert.deepEqual(memory.refused, before, 'what was refused is not refused any more');
@@ -131,6 +161,7 @@ export class Promises {
       const release = releaseIn(memory.accepted);
       assert.ok(this.#ready.has(release), `release ${release} was accepted, and never was ready`);
     }
+    if (memory.accepted !== undefined) this.#accepted.add(this.#names.filesOf(releaseIn(memory.accepted)));
     this.#memory = memory;
   }
 
@@ -173,4 +204,9 @@ function imageOf({ spec }: Manifest): string {
 function podImageOf({ spec }: Manifest): string {
   const { containers } = spec as { containers: readonly { image?: string }[] };
   return containers[0]?.image ?? '';
+}
+
+function filesIn({ spec }: Manifest): string {
+  const { template } = spec as { template: { spec: { initContainers: readonly { image: string }[] } } };
+  return template.spec.initContainers[0]?.image ?? '';
 }

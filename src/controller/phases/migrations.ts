@@ -1,6 +1,6 @@
 import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import type { InstanceState } from '../../platform/observation.ts';
-import { waitsForContract } from '../contract.ts';
+import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
 /**
@@ -13,6 +13,8 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
   const set = desired.wanted.migrationSet;
   if (set !== undefined && !(observed.migrations.state === 'applied' && observed.migrations.set === set))
     return applySet(set, input);
+  const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
+  if (contract !== undefined) return wait(contract);
   return { steps: desired.inForce === desired.wanted ? [] : [{ kind: 'admit' }], waiting: [] };
 }
 

@@ -155,11 +155,19 @@ export class ClusterPlatform {
     return parseHistoryText(map?.data?.[HISTORY_KEY]);
   }
 
-  /** Reads the App anew: a watch may lag behind, and would bring back what was changed. @throws KubeApiError (conflict) */
+  /**
+   * Reads anew what is wanted and what is in force: a watch may lag behind, and would bring back an earlier release.
+   * @throws KubeApiError (conflict)
+   */
   async confirm(): Promise<void> {
-    const { client, object } = this.#input;
-    const now = await client.get<AppObject>(RESOURCE_TYPES.App, object.metadata);
-    if (now !== undefined && isDeepStrictEqual(wishesOf(now), wishesOf(object))) return;
+    const { client, object, view } = this.#input;
+    const memory = { namespace: this.#namespace, name: namesOf(this.#name).memory };
+    const [now, remembered] = await Promise.all([
+      client.get<AppObject>(RESOURCE_TYPES.App, object.metadata),
+      client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, memory),
+    ]);
+    const isKnown = isDeepStrictEqual(remembered?.data, view.get<ConfigMap>('ConfigMap', memory)?.data);
+    if (isKnown && now !== undefined && isDeepStrictEqual(wishesOf(now), wishesOf(object))) return;
     throw new KubeApiError(`act on App ${this.#namespace}/${this.#name}`, 409, {
       reason: 'Conflict',
       message: 'it has changed since it was read',

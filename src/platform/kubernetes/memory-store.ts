@@ -3,6 +3,7 @@
  * accepted, and one that was refused. Specs are kept as they were written, and read like any other. What
  * was asked for by hand stands in the App's annotations, where `kubectl` can see it.
  */
+import { defined } from '../../app/defined.ts';
 import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
@@ -55,12 +56,13 @@ export class MemoryStore implements SettingsStore {
       ...(inForce === undefined ? {} : { inForce }),
       ...(accepted === undefined ? {} : { accepted }),
       ...(isRefused ? { refused: refused.reason } : {}),
+      ...this.#contracting(),
       scale: scaleOf(object, [this.#input.wanted, inForce]),
       restarts: restartsOf(object),
     });
   }
 
-  async save({ inForce, accepted, refused }: Settings): Promise<void> {
+  async save({ inForce, accepted, refused, contracting }: Settings): Promise<void> {
     const { client, object, memory, owner, now } = this.#input;
     const name = namesOf(object.metadata.name).memory;
     const before = historyOf(memory);
@@ -70,6 +72,7 @@ export class MemoryStore implements SettingsStore {
     const entries = {
       ...this.#written('inForce', inForce),
       ...this.#written('accepted', accepted),
+      ...defined({ contracting: JSON.stringify(contracting) }),
       ...(refused === undefined
         ? {}
         : { refused: JSON.stringify({ spec: digest(object.spec), reason: refused }) }),
@@ -84,6 +87,11 @@ export class MemoryStore implements SettingsStore {
     const version = memory?.metadata.resourceVersion;
     if (version === undefined) await client.create(next);
     else await client.replace({ ...next, metadata: { ...next.metadata, resourceVersion: version } });
+  }
+
+  #contracting(): Pick<Settings, 'contracting'> {
+    const contracting = rememberedValue(this.#input.memory?.data?.['contracting']);
+    return typeof contracting === 'string' ? { contracting } : {};
   }
 
   /** The same value for the same spec, so that "in force is what is wanted" can be seen. */
