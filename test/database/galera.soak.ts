@@ -9,6 +9,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { createConnection } from 'mysql2/promise';
+import { connectionOptions } from '../../src/database/connection-url.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { randomFrom, type Random } from './random.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
@@ -114,22 +116,44 @@ test('what finds lost writes catches a cluster that begins again with any data',
   );
 });
 
-test('a writer that has stood still and was replaced never calls itself the primary again, also without the lease', () =>
-  keepsWrites(async (database, writers) => {
+for (const part of ['machine', 'agent'])
+  test(`a writer whose ${part} has stood still and that was replaced never calls itself the primary again, also without the lease`, () =>
+    keepsWrites(async (database, writers) => {
+      await database.complete();
+      const { epoch, primary } = await database.healthy();
+      const { id, agentPort } = database.members.find((member) => member.id === primary) ?? assert.fail();
+      const agent = database.agents.get(id)?.pid ?? assert.fail();
+      const frozen = part === 'agent' ? [agent] : [database.serverOf(id), agent];
+      for (const pid of frozen) process.kill(pid, 'SIGSTOP');
+      await database.reachLease([id], false);
+      await database.changed(epoch);
+      await writers.goOn();
+      for (const pid of frozen) process.kill(pid, 'SIGCONT');
+      for (let asked = 0; asked < 1_000; asked += 1)
+        assert.equal(
+          await (await fetch(`http://127.0.0.1:${agentPort}/primary`)).text(),
+          'no',
+          `question ${asked}`,
+        );
+      await database.reachLease([id], true);
+    }, CLUSTER));
+
+test('a writer that was replaced and does not become read-only is ended, and joins anew', () =>
+  keepsWrites(async (database) => {
     await database.complete();
     const { epoch, primary } = await database.healthy();
-    const { id, agentPort } = database.members.find((member) => member.id === primary) ?? assert.fail();
-    const frozen = [database.serverOf(id), database.agents.get(id)?.pid ?? assert.fail()];
-    for (const pid of frozen) process.kill(pid, 'SIGSTOP');
-    await database.reachLease([id], false);
+    const id = primary ?? assert.fail();
+    const holder = await createConnection(connectionOptions(database.url(id, 'holdfast-migrator')));
+    holder.on('error', () => undefined);
+    await holder.query('CREATE TABLE held (id INT PRIMARY KEY)');
+    await holder.query('LOCK TABLES held WRITE');
+    const agent = database.agents.get(id)?.pid ?? assert.fail();
+    process.kill(agent, 'SIGSTOP');
     await database.changed(epoch);
-    await writers.goOn();
-    for (const pid of frozen) process.kill(pid, 'SIGCONT');
-    for (let asked = 0; asked < 1_000; asked += 1)
-      assert.equal(
-        await (await fetch(`http://127.0.0.1:${agentPort}/primary`)).text(),
-        'no',
-        `question ${asked}`,
-      );
-    await database.reachLease([id], true);
+    process.kill(agent, 'SIGCONT');
+    await until(
+      () => `its server is ended\n${database.told()}`,
+      async () => database.told().includes('it does not become read-only'),
+    );
+    await database.complete();
   }, CLUSTER));

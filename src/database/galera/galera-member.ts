@@ -14,7 +14,7 @@ import type { GaleraMemberParts } from './member-parts.ts';
 import { nextStart, NAME_IT, type NextStart, type Standing } from './next-start.ts';
 import { parsePosition, positionText, type Position } from './position.ts';
 import { ToldTrouble } from './told-trouble.ts';
-import { CATCH_UP, WriterDuty } from './writer-duty.ts';
+import { WriterDuty } from './writer-duty.ts';
 
 /** In ms. */
 const TIMING = {
@@ -117,7 +117,7 @@ export class GaleraMember implements Tending {
   }
 
   async #tend(lease: Lease, running: Running): Promise<void> {
-    const status = await this.#look(running);
+    const status = await this.#look(lease, running);
     if (!status.isPart) await this.#writer.lose(lease);
     if (!status.isConnected) return this.#findOthers(lease, running, status);
     this.#aloneSince = undefined;
@@ -125,7 +125,7 @@ export class GaleraMember implements Tending {
     if (status.isPart) await this.#writer.tend(lease, running, status);
   }
 
-  async #look(running: Running, hasCaughtUp = false): Promise<GroupStatus> {
+  async #look(lease: Lease, running: Running, hasCaughtUp = false): Promise<GroupStatus> {
     const at = this.#parts.clock();
     const rows = await running.session.rows("SHOW GLOBAL STATUS LIKE 'wsrep%'");
     const status = groupStatus(
@@ -133,8 +133,8 @@ export class GaleraMember implements Tending {
     );
     // A server that has stood still calls itself in step until it notices that the others have gone on.
     if (!hasCaughtUp && this.#writer.isOpen && status.isPart && this.#status === undefined) {
-      await running.session.run(CATCH_UP);
-      return this.#look(running, true);
+      await this.#writer.wake(lease, running);
+      return this.#look(lease, running, true);
     }
     this.#seen = { status, at };
     this.#trouble.note(status, at);

@@ -3,6 +3,7 @@
  * first applies all that the cluster has, so nobody reads less at the address for writes than was acknowledged there.
  */
 import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '../../app/failure.ts';
 import type { Lease } from '../replication/lease.ts';
 import { end, othersThan } from '../replication/member-server.ts';
 import type { MemberState, Running } from '../replication/member-parts.ts';
@@ -22,7 +23,7 @@ const TIMING = {
 } as const;
 
 /** Answered once the server has all that the cluster has written, and only while it belongs to the majority. */
-export const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
+const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
 
 export class WriterDuty {
   readonly #parts: GaleraMemberParts;
@@ -53,14 +54,20 @@ export class WriterDuty {
     if (primary === self.id && state === 'active') await keeper.change({ state: 'released' }, lease);
   }
 
+  /** It has stood still. Its server may be back in the cluster before it hears that another one has taken over. */
+  async wake(lease: Lease, { session }: Running): Promise<void> {
+    await session.run(CATCH_UP);
+    this.isOpen = await this.#isOnlyOne(lease);
+  }
+
   async tend(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
     const { self, log } = this.#parts;
     if (lease.primary !== self.id) {
-      if (this.isReached) await this.#close(running);
-      if (status.isSynced && (await this.#isFree(lease))) await this.#follow(lease);
+      if (this.isReached) await this.#giveWay(running);
+      else if (status.isSynced && (await this.#isFree(lease))) await this.#follow(lease);
     } else if (this.isOpen) {
       if (!(await this.#handOver(lease, running))) await this.#note(lease, running, status);
-    } else if (status.isSynced && (await this.#isOnlyOne())) {
+    } else if (status.isSynced && (await this.#isOnlyOne(lease))) {
       await this.#open(lease, running, status);
       log('takes writes');
     }
@@ -107,12 +114,21 @@ export class WriterDuty {
     this.#behindSince = undefined;
   }
 
-  /** Whoever reads at another one that is still reached would miss what is written here. */
-  async #isOnlyOne(): Promise<boolean> {
-    const { others, ask, hasEnded } = this.#parts;
-    const isReached = async (other: (typeof others)[number]): Promise<boolean> =>
-      (await ask(other))?.role === 'primary' && !(await hasEnded(other));
-    return !(await Promise.all(others.map(isReached))).includes(true);
+  /**
+   * Whoever reads at another one that is still reached would miss what is written here. One of which nothing is known may have taken
+   * over, unless the lease can still be changed from here.
+   */
+  async #isOnlyOne(lease: Lease): Promise<boolean> {
+    const { others, ask, hasEnded, keeper } = this.#parts;
+    const roles = await Promise.all(
+      others.map(async (other) => {
+        const [isOver, state] = await Promise.all([hasEnded(other), ask(other)]);
+        return isOver ? 'ended' : state?.role;
+      }),
+    );
+    if (roles.includes('primary')) return false;
+    if (roles.every((role) => role === 'replica' || role === 'ended')) return true;
+    return keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
 
   /** Waits until it has everything that was written anywhere. */
@@ -134,6 +150,15 @@ export class WriterDuty {
     await withdrawn();
     await end(session, await othersThan(session, [admin.user]));
     this.isReached = false;
+  }
+
+  /** Another one has taken over. A server that hangs on its way to read-only applies nothing any more, so it joins anew. */
+  async #giveWay(running: Running): Promise<void> {
+    const { server, log } = this.#parts;
+    await this.#close(running).catch((error: unknown) => {
+      log(`ends its server: it does not become read-only (${messageOf(error)})`);
+      server.process.kill();
+    });
   }
 
   async #handOver({ wanted, epoch }: Lease, running: Running): Promise<boolean> {
