@@ -206,6 +206,10 @@ export class SimulatedController {
     };
     const client = {
       get: ({ kind }: ResourceType, ref: ObjectRef) => Promise.resolve(api.get(kind, ref)),
+      list: ({ kind }: ResourceType, { fieldSelector }: { fieldSelector: string }) =>
+        Promise.resolve({
+          items: api.all(kind).filter(({ metadata }) => fieldSelector === `metadata.name=${metadata.name}`),
+        }),
       create: (object: Manifest) => write(() => api.create(object)),
       apply: (object: Manifest) => write(() => api.apply(object)),
       replace: (object: Manifest) => write(() => api.replace(object)),

@@ -164,9 +164,16 @@ export class ClusterPlatform {
     const memory = { namespace: this.#namespace, name: namesOf(this.#name).memory };
     const [now, remembered] = await Promise.all([
       client.get<AppObject>(RESOURCE_TYPES.App, object.metadata),
-      client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, memory),
+      // The controller may list ConfigMaps, and not get them.
+      client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, {
+        namespace: memory.namespace,
+        fieldSelector: `metadata.name=${memory.name}`,
+      }),
     ]);
-    const isKnown = isDeepStrictEqual(remembered?.data, view.get<ConfigMap>('ConfigMap', memory)?.data);
+    const isKnown = isDeepStrictEqual(
+      remembered.items[0]?.data,
+      view.get<ConfigMap>('ConfigMap', memory)?.data,
+    );
     if (isKnown && now !== undefined && isDeepStrictEqual(wishesOf(now), wishesOf(object))) return;
     throw new KubeApiError(`act on App ${this.#namespace}/${this.#name}`, 409, {
       reason: 'Conflict',
