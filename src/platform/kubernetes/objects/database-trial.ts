@@ -4,6 +4,7 @@
  */
 import { valueAt } from '../../../app/raw-value.ts';
 import type { KubeObject } from '../api/kube-object.ts';
+import { quantity } from '../api/quantity.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf, selectorOf } from './names.ts';
 import { binarySize, HOLDFAST_USER, milliCores, OWN_SECURITY, POD_SECURITY } from './pod-parts.ts';
@@ -79,31 +80,12 @@ function needsOf(set: KubeObject): Needs {
   const requested = (what: string): string => textAt(container, 'resources', 'requests', what);
   return {
     image: textAt(container, 'image'),
-    cpu: Math.round(1000 * quantity(requested('cpu'))),
-    memory: quantity(requested('memory')),
+    cpu: Math.round(1000 * (quantity(requested('cpu')) ?? 0)),
+    memory: quantity(requested('memory')) ?? 0,
   };
 }
 
 function textAt(value: unknown, ...path: readonly string[]): string {
   const found = valueAt(value, ...path);
   return typeof found === 'string' ? found : '';
-}
-
-const UNITS: Readonly<Record<string, number>> = {
-  m: 1 / 1000,
-  '': 1,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-};
-
-/** As Kubernetes writes it: `250m`, `1Gi`. */
-function quantity(text: string): number {
-  const [, number = '0', unit = ''] = /^([\d.]+)([A-Za-z]*)$/.exec(text) ?? [];
-  return Number(number) * (UNITS[unit] ?? 1);
 }

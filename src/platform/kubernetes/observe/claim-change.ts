@@ -6,7 +6,7 @@
 import type { Database } from '../../../app/model.ts';
 import type { KubeObject } from '../api/kube-object.ts';
 import { binarySize } from '../objects/pod-parts.ts';
-import { quantity } from './difference.ts';
+import { quantity } from '../api/quantity.ts';
 import type { PersistentVolumeClaim } from './kinds.ts';
 
 export interface ClaimChange {

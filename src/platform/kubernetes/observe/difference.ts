@@ -3,6 +3,7 @@
  * defaults, and others may own keys of their own. Pure.
  */
 import type { FieldTree } from '../api/managed-fields.ts';
+import { quantity } from '../api/quantity.ts';
 
 /**
  * Path of the first difference, such as `spec.replicas`; undefined when everything wanted is there.
@@ -100,26 +101,6 @@ function isSameValue(wanted: unknown, live: unknown): boolean {
 /** The same amount may be written in several ways: `0.5` and `500m`, `1Gi` and `1024Mi`. */
 function isSameAmount(wanted: unknown, live: unknown, path: readonly string[]): boolean {
   return path.includes('resources') && quantity(wanted) !== undefined && quantity(wanted) === quantity(live);
-}
-
-const FACTORS: Readonly<Record<string, number>> = {
-  m: 1e-3,
-  '': 1,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-};
-
-/** An amount in Kubernetes' notation as a number: `1Gi`, `500m`. */
-export function quantity(value: unknown): number | undefined {
-  const [, number, unit = ''] = /^(\d+(?:\.\d+)?)(m|k|M|G|T|Ki|Mi|Gi|Ti)?$/.exec(String(value)) ?? [];
-  const factor = FACTORS[unit];
-  return number === undefined || factor === undefined ? undefined : Number(number) * factor;
 }
 
 function nameOf(item: unknown): string | undefined {

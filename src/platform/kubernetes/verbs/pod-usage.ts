@@ -2,6 +2,7 @@
 import { valueAt } from '../../../app/raw-value.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../api/kube-object.ts';
+import { quantity } from '../api/quantity.ts';
 import { APP_LABEL, SERVICE_LABEL } from '../objects/names.ts';
 import type { Pod } from '../observe/kinds.ts';
 
@@ -66,9 +67,9 @@ export function fullestOf({ pods, nodes, ofPods, ofNodes }: Usages): NodeUsage |
     const { name } = node.metadata;
     const here = pods.filter(({ spec }) => spec.nodeName === name);
     const used = ofNodes.find((metrics) => valueAt(metrics, 'metadata', 'name') === name);
-    const processors = quantity(valueAt(node, 'status', 'capacity', 'cpu'));
+    const processors = quantity(valueAt(node, 'status', 'capacity', 'cpu')) ?? 0;
     if (here.length === 0 || used === undefined || processors === 0) return [];
-    const busy = quantity(valueAt(used, 'usage', 'cpu'));
+    const busy = quantity(valueAt(used, 'usage', 'cpu')) ?? 0;
     return [{ node: name, processors, busy, pods: here.flatMap((pod) => usageOf(pod, ofPods)) }];
   });
   return found.toSorted((a, b) => b.busy / b.processors - a.busy / a.processors)[0];
@@ -79,7 +80,10 @@ function usageOf({ metadata }: Pod, ofPods: readonly object[]): PodUsage[] {
   const containers = valueAt(used, 'containers');
   if (!Array.isArray(containers)) return [];
   const sum = (of: 'cpu' | 'memory'): number =>
-    containers.reduce((total: number, container) => total + quantity(valueAt(container, 'usage', of)), 0);
+    containers.reduce(
+      (total: number, container) => total + (quantity(valueAt(container, 'usage', of)) ?? 0),
+      0,
+    );
   const service = metadata.labels?.[SERVICE_LABEL];
   return [
     {
@@ -89,25 +93,4 @@ function usageOf({ metadata }: Pod, ofPods: readonly object[]): PodUsage[] {
       ...(service === undefined ? {} : { service }),
     },
   ];
-}
-
-const UNITS: Readonly<Record<string, number>> = {
-  n: 1e-9,
-  u: 1e-6,
-  m: 1e-3,
-  '': 1,
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  Ki: 1024,
-  Mi: 1024 ** 2,
-  Gi: 1024 ** 3,
-  Ti: 1024 ** 4,
-};
-
-/** Of an amount as the API writes it, such as `250m` or `64Mi`; 0 for anything else. */
-function quantity(text: unknown): number {
-  const [, number = '0', unit = ''] =
-    /^([\d.]+)([A-Za-z]*)$/.exec(typeof text === 'string' ? text : '') ?? [];
-  return Number(number) * (UNITS[unit] ?? 0);
 }
