@@ -1,17 +1,13 @@
-/** Members that are broken in one way each. Each function breaks them, and gives back what mends them again. */
+/** Members that are broken in one way each. Each function breaks them for as long as its thread runs. */
 import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
 import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
 
-type Break = () => () => void;
+type Break = () => void;
 
-/** Replaces a method or a getter for a while. */
+/** Replaces a method or a getter. */
 function replacing<Owner extends object>(owner: Owner, name: keyof Owner, by: PropertyDescriptor): Break {
-  return () => {
-    const before = Object.getOwnPropertyDescriptor(owner, name) ?? {};
-    Object.defineProperty(owner, name, { ...by, configurable: true });
-    return () => Object.defineProperty(owner, name, before);
-  };
+  return () => void Object.defineProperty(owner, name, by);
 }
 
 // Called with their own `this`.

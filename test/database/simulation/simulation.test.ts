@@ -4,41 +4,38 @@
  * seed, and the same seed is the same run.
  */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { test } from 'node:test';
+import { Worker } from 'node:worker_threads';
 import { inSoak } from '../../support/soak.ts';
 import { FAULTY } from './faulty-members.ts';
-import { simulate } from './simulation.ts';
+import type { Findings, Runs } from './simulation-thread.ts';
 
 const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(2_000, 10));
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const FAULTS = 40;
 const RUNS_TO_FIND = 100;
 
+async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
+  const workerData: Runs = { ...runs, faults: FAULTS };
+  await using thread = new Worker(new URL('simulation-thread.ts', import.meta.url), {
+    workerData,
+    execArgv: [],
+  });
+  const [findings] = (await once(thread, 'message')) as [Findings];
+  return findings;
+}
+
 test(`${RUNS * FAULTS} faults lose no acknowledged write, show nothing old, and are got over`, async (t) => {
-  let [acknowledged, changes] = [0, 0];
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed += 1) {
-    const outcome = await simulate(seed, FAULTS);
-    assert.deepEqual(outcome.wrong, [], `seed ${seed}\n${outcome.wrong.length > 0 ? outcome.said() : ''}`);
-    acknowledged += outcome.acknowledged;
-    changes += outcome.changes;
-  }
+  const { failed, acknowledged, changes } = await simulated({ firstSeed: FIRST_SEED, count: RUNS });
+  if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
   t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
   assert.ok(changes > 2 * RUNS, 'something has happened');
 });
 
-for (const [name, { makeFaulty, seed: first }] of Object.entries(FAULTY)) {
-  test(`the checks find ${name}`, async (t) => {
-    const mend = makeFaulty();
-    try {
-      for (let seed = first; seed < first + RUNS_TO_FIND; seed += 1) {
-        const { wrong } = await simulate(seed, FAULTS);
-        if (wrong.length === 0) continue;
-        t.diagnostic(`seed ${seed}: ${wrong[0] ?? ''}`);
-        return;
-      }
-    } finally {
-      mend();
-    }
-    assert.fail(`not found in ${RUNS_TO_FIND} runs`);
+for (const [faulty, { seed }] of Object.entries(FAULTY))
+  test(`the checks find ${faulty}`, async (t) => {
+    const { failed } = await simulated({ firstSeed: seed, count: RUNS_TO_FIND, faulty });
+    assert.ok(failed, `not found in ${RUNS_TO_FIND} runs`);
+    t.diagnostic(`seed ${failed.seed}: ${failed.wrong[0] ?? ''}`);
   });
-}

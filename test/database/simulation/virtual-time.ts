@@ -75,6 +75,8 @@ export class VirtualTime implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    // Otherwise each later run would carry this one along.
+    this.#current.disable();
     const { delay, limit, ...others } = REAL;
     Object.assign(globalThis, others);
     Object.assign(timers, { setTimeout: delay });
