@@ -6,16 +6,16 @@ import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../src/database/connection-url.ts';
+import { WriteAddress } from '../test/database/clients/write-address.ts';
 import { ReplicatedDatabase, type Differences } from '../test/database/replicated.ts';
 import { until } from '../test/database/verb.ts';
 import { Writers } from '../test/database/writers.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
+import { writeCosts } from './write-cost.ts';
 
 const TIMES = 5;
 const CLIENTS = 8;
-/** How long writes are counted; ms. */
-const COUNTED = 5_000;
 const FROZEN = 8_000;
 const GOALS = { killed: 2, frozen: 6, switchover: 0.5 };
 
@@ -39,15 +39,7 @@ async function measure(
   for (const { id } of servers.members) servers.start(id);
   single.start('db-1', { alone: true });
   await single.store.change(await single.lease(), { epoch: 1, primary: 'db-1', state: 'active' });
-  await servers.healthy();
-  await until(
-    () => `one server takes writes; ${single.told()}`,
-    async () => {
-      const connection = await createConnection(connectionOptions(single.url('db-1'))).catch(() => undefined);
-      connection?.destroy();
-      return connection !== undefined;
-    },
-  );
+  await untilReached(single.url('db-1'));
   const measurements: Measurement[] = [];
   const pauses = async (name: keyof typeof GOALS, fault: () => Promise<void>): Promise<void> => {
     const found: number[] = [];
@@ -79,12 +71,26 @@ async function measure(
     const lease = await servers.lease();
     await servers.store.change(lease, { wanted: lease.standby?.id ?? null });
   });
-  await servers.healthy();
-  measurements.push({ name: `${title}.write`, ...(await costs(servers, single)) });
-  return measurements;
+  await servers.complete();
+  await using proxy = await WriteAddress.open(servers, { from: '127.0.0.2' });
+  await untilReached(proxy.url);
+  await emptyTable(single);
+  const addresses = { single: single.url('db-1'), primary: servers.url(await primary()), proxy: proxy.url };
+  return [...measurements, ...(await writeCosts(title, addresses))];
 }
 
-async function writing(database: ReplicatedDatabase): Promise<Writers> {
+function untilReached(url: string): Promise<void> {
+  return until(
+    () => `a server answers at ${new URL(url).host}`,
+    async () => {
+      const connection = await createConnection(connectionOptions(url)).catch(() => undefined);
+      connection?.destroy();
+      return connection !== undefined;
+    },
+  );
+}
+
+async function emptyTable(database: ReplicatedDatabase): Promise<void> {
   const { primary } = await database.lease();
   const migrator = await createConnection(
     connectionOptions(database.url(primary ?? '', 'holdfast-migrator')),
@@ -92,32 +98,12 @@ async function writing(database: ReplicatedDatabase): Promise<Writers> {
   await migrator.query('CREATE TABLE IF NOT EXISTS written (id BIGINT PRIMARY KEY)');
   await migrator.query('DELETE FROM written');
   migrator.destroy();
+}
+
+async function writing(database: ReplicatedDatabase): Promise<Writers> {
+  await database.complete();
+  await emptyTable(database);
   const writers = new Writers(database, CLIENTS, { pause: 0 });
   await writers.goOn();
   return writers;
-}
-
-/** In turns, so that both meet the same machine. */
-async function costs(
-  servers: ReplicatedDatabase,
-  single: ReplicatedDatabase,
-): Promise<Omit<Measurement, 'name'>> {
-  const rates: { [which in 'several' | 'one']: number[] } = { several: [], one: [] };
-  for (let turn = 0; turn < 3; turn += 1)
-    for (const [which, database] of [
-      ['several', servers],
-      ['one', single],
-    ] as const) {
-      await using writers = await writing(database);
-      const before = writers.acknowledged;
-      await delay(COUNTED);
-      rates[which].push((writers.acknowledged - before) / (COUNTED / 1000));
-    }
-  const milliseconds = (found: readonly number[]): number => (1000 * CLIENTS) / median(found);
-  return {
-    value: milliseconds(rates.several),
-    unit: 'ms',
-    peer: milliseconds(rates.one),
-    about: `an INSERT of one row by each of ${CLIENTS} clients; the peer is one server without a standby`,
-  };
 }

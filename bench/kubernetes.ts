@@ -17,6 +17,7 @@ import { loadUnderTags } from '../test/kubernetes/support/more-tags.ts';
 import type { Finding } from '../test/example/session-load.ts';
 import type { Bench } from './bench.ts';
 import { median, spread, type Measurement } from './measurement.ts';
+import { OWN_CLUSTER } from './own-cluster.ts';
 import { timesInForce } from './routers-in-force.ts';
 
 const ROOT = join(import.meta.dirname, '..');
@@ -27,26 +28,18 @@ const LOG_IN = {
   body: JSON.stringify({ email: 'alice@example.org', password: 'holdfast' }),
 };
 const WAIT = 180_000;
-const NAME = 'hfbench';
-const OWN = {
-  HOLDFAST_CLUSTER_NAME: NAME,
-  HOLDFAST_CLUSTER_RUN: `/run/holdfast-${NAME}`,
-  HOLDFAST_CLUSTER_NET: '10.91.0',
-  HOLDFAST_CLUSTER_PODS: '10.229',
-  HOLDFAST_CLUSTER_SERVICES: '10.112',
-};
 
 export const kubernetes: Bench = {
   title: 'install, release and a dead node on a cluster of two nodes',
   async run(progress) {
     execFileSync(join(ROOT, 'test', 'cluster', 'prepare'), { stdio: 'ignore' });
-    const quick = await onCluster(OWN, async (holdfast) => [
+    const quick = await onCluster(OWN_CLUSTER, async (holdfast) => [
       ...(await installations(holdfast, progress)),
       ...(await release(holdfast, progress)),
       ...(await inForce(holdfast, progress)),
       ...(await deadNode(holdfast, 'kubernetes.node', progress)),
     ]);
-    const stock = await onCluster({ ...OWN, HOLDFAST_CLUSTER_TIMING: 'stock' }, (holdfast) =>
+    const stock = await onCluster({ ...OWN_CLUSTER, HOLDFAST_CLUSTER_TIMING: 'stock' }, (holdfast) =>
       deadNode(holdfast, 'kubernetes.node.stock', progress),
     );
     return [...quick, ...stock];

@@ -5,6 +5,7 @@
 import { parseArgs } from 'node:util';
 import { backfill } from './backfill.ts';
 import type { Bench } from './bench.ts';
+import { databaseCluster } from './database-cluster.ts';
 import { database, galera } from './database.ts';
 import { down } from './down.ts';
 import { idle } from './idle.ts';
@@ -37,6 +38,7 @@ const benches: Readonly<Record<string, Bench>> = {
   backfill,
   database,
   galera,
+  'database-cluster': databaseCluster,
   kubernetes,
 };
 
@@ -48,7 +50,7 @@ async function main(args: string[]): Promise<number> {
   });
   const unknown = positionals.filter((name) => !Object.hasOwn(benches, name));
   if (unknown.length > 0) {
-    const known = Object.entries(benches).map(([name, { title }]) => `  ${name.padEnd(14)} ${title}`);
+    const known = Object.entries(benches).map(([name, { title }]) => `  ${name.padEnd(16)} ${title}`);
     say(`There is no bench ${unknown.join(', ')}. There are:\n${known.join('\n')}`);
     return 2;
   }

@@ -38,8 +38,8 @@ export class ReplicatedApp implements AsyncDisposable {
   }
 
   /** With one server, to begin with. */
-  static async start(holdfast: Holdfast): Promise<ReplicatedApp> {
-    const app = new ReplicatedApp(holdfast, await holdfast.namespace('replicated'));
+  static async start(holdfast: Holdfast, namespace = 'replicated'): Promise<ReplicatedApp> {
+    const app = new ReplicatedApp(holdfast, await holdfast.namespace(namespace));
     const metadata = { namespace: app.#namespace.name, name: 'migrations' };
     const migrations = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: MIGRATIONS };
     await holdfast.client.create<KubeObject>(migrations);
@@ -130,10 +130,18 @@ export class ReplicatedApp implements AsyncDisposable {
     return stdout;
   }
 
+  /** Of the migrator, as pods have it. */
+  async url(): Promise<string> {
+    const secret = await this.#holdfast.client.get<Secret>(
+      RESOURCE_TYPES.Secret,
+      this.#ref(namesOf(NAME).urls),
+    );
+    return Buffer.from(secret?.data?.['migrator'] ?? '', 'base64').toString();
+  }
+
   async writers(): Promise<AddressWriters> {
     const { client } = this.#holdfast;
-    const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, this.#ref(namesOf(NAME).urls));
-    const url = Buffer.from(secret?.data?.['migrator'] ?? '', 'base64').toString();
+    const url = await this.url();
     const { host } = parseConnectionUrl(url);
     const name = `${host}.${this.#namespace.name}.svc.cluster.local`;
     return new AddressWriters(await clusterResolver(client), url.replace(`@${host}:`, `@${name}:`));
