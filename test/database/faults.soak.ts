@@ -30,6 +30,8 @@ const KINDS: readonly Fault[] = [
   fault('kill', ['server'], 'standby'),
   fault('kill', ['agent'], 'standby'),
   fault('freeze', ['agent', 'server'], 'standby'),
+  fault('freeze', ['server'], 'standby', 'third'),
+  fault('freeze', ['agent', 'server'], 'primary', 'standby', 'third'),
   fault('kill', ['server'], 'third'),
   fault('kill', ['agent'], 'primary', 'standby'),
   fault('kill', ['agent'], 'primary', 'standby', 'third'),

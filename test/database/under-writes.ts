@@ -7,6 +7,7 @@ import { contradictionsOf } from './clients/history.ts';
 import { WriteAddress } from './clients/write-address.ts';
 import { assertKept } from './kept-writes.ts';
 import { ReplicatedDatabase, type Differences } from './replicated.ts';
+import { until } from './verb.ts';
 import { Writers } from './writers.ts';
 
 export type WorkUnderWrites = (database: ReplicatedDatabase, writers: Writers) => Promise<void>;
@@ -17,7 +18,7 @@ export async function underWrites(work: WorkUnderWrites, differences: Difference
   for (const { id } of database.members) database.start(id);
   await database.healthy();
   await asMigrator(database, (migrator) =>
-    migrator.query('CREATE TABLE written (id BIGINT PRIMARY KEY)').then(() => undefined),
+    migrator.query('CREATE TABLE IF NOT EXISTS written (id BIGINT PRIMARY KEY)').then(() => undefined),
   );
   await using writers = new Writers(database, 4);
   await writers.goOn();
@@ -45,7 +46,30 @@ export function keepsWrites(work: WorkUnderWrites, differences: Differences = {}
   }, differences);
 }
 
+/**
+ * Repeats the work, as an application has to: a Galera cluster refuses it at the end of a copy, and when a busy machine has kept
+ * its servers from answering each other for a second.
+ */
 async function asMigrator(
+  database: ReplicatedDatabase,
+  work: (migrator: Connection) => Promise<void>,
+): Promise<void> {
+  let refusal: unknown;
+  await until(
+    () => `the tables are made: ${String(refusal)}\n${database.told()}`,
+    () =>
+      atPrimary(database, work).then(
+        () => true,
+        (error: unknown) => {
+          if (database.topology !== 'galera') throw error;
+          refusal = error;
+          return false;
+        },
+      ),
+  );
+}
+
+async function atPrimary(
   database: ReplicatedDatabase,
   work: (migrator: Connection) => Promise<void>,
 ): Promise<void> {

@@ -4,13 +4,19 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { randomFrom, type Random } from '../database/random.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 
 const SERVERS = 3;
+const ENDS = Number(process.env['HOLDFAST_GALERA_ENDS'] ?? 20);
+const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
+/** Between the first and the last pod that is killed; ms. */
+const SPREAD = [0, 50, 500, 2_000];
 
 describe('a Galera cluster', () => {
   const resources = new AsyncDisposableStack();
@@ -68,23 +74,36 @@ describe('a Galera cluster', () => {
       await app.well(SERVERS);
     }));
 
-  it('comes back by itself when all its pods are killed', (t) =>
-    under(t, async () => {
-      const cluster = await clusterOf();
-      const pods = (await app.pods()).map(({ metadata }) => metadata);
-      await Promise.all(
-        pods.map((pod) => holdfast.client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 })),
+  /** In any order. Who has ended before is back when the last one ends, or not. */
+  async function killAll(random: Random): Promise<void> {
+    const pods = (await app.pods()).map(({ metadata }) => metadata);
+    const spread = random.pick(SPREAD);
+    await Promise.all(
+      pods.map(async (pod) => {
+        await delay(random.next() * spread);
+        await holdfast.client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
+      }),
+    );
+    await app.until('new pods are there', async () => {
+      const now = await app.pods();
+      return (
+        now.length === SERVERS && !now.some(({ metadata }) => pods.some(({ uid }) => uid === metadata.uid))
       );
-      await app.until('new pods are there', async () => {
-        const now = await app.pods();
-        return (
-          now.length === SERVERS && !now.some(({ metadata }) => pods.some(({ uid }) => uid === metadata.uid))
-        );
+    });
+  }
+
+  it(`comes back by itself when all its pods are killed, ${ENDS} times (seed ${SEED})`, async (t) => {
+    const random = randomFrom(SEED);
+    const cluster = await clusterOf();
+    for (let n = 0; n < ENDS; n += 1)
+      await under(t, async () => {
+        await killAll(random);
+        await writers.goOn();
+        await app.well(SERVERS);
+        assert.equal(await clusterOf(), cluster, 'it is the same cluster');
       });
-      await writers.goOn();
-      await app.well(SERVERS);
-      assert.equal(await clusterOf(), cluster, 'it is the same cluster');
-    }));
+    t.diagnostic(`${writers.acknowledged.length} writes were acknowledged`);
+  });
 
   it('starts its servers anew one after the other when they change, the one that takes writes last', (t) =>
     under(t, async () => {

@@ -41,13 +41,13 @@ export class AddressClients implements AsyncDisposable {
 
   /** @param connection of somebody who may make tables */
   static async prepare(connection: Connection): Promise<void> {
-    await connection.query('CREATE TABLE register (id INT PRIMARY KEY, value BIGINT NOT NULL)');
-    await connection.query('CREATE TABLE bank (id INT PRIMARY KEY, cents BIGINT NOT NULL)');
-    await connection.query('CREATE TABLE list (id INT PRIMARY KEY, items LONGTEXT NOT NULL)');
-    await connection.query('INSERT INTO register VALUES (1, 0)');
-    await connection.query("INSERT INTO list VALUES (1, '')");
+    await connection.query('CREATE TABLE IF NOT EXISTS register (id INT PRIMARY KEY, value BIGINT NOT NULL)');
+    await connection.query('CREATE TABLE IF NOT EXISTS bank (id INT PRIMARY KEY, cents BIGINT NOT NULL)');
+    await connection.query('CREATE TABLE IF NOT EXISTS list (id INT PRIMARY KEY, items LONGTEXT NOT NULL)');
+    await connection.query('REPLACE INTO register VALUES (1, 0)');
+    await connection.query("REPLACE INTO list VALUES (1, '')");
     for (let id = 1; id <= ACCOUNTS; id += 1)
-      await connection.query('INSERT INTO bank VALUES (?, ?)', [id, START]);
+      await connection.query('REPLACE INTO bank VALUES (?, ?)', [id, START]);
   }
 
   /** Resolves when somebody has read what began after this call. */
