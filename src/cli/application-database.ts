@@ -11,7 +11,7 @@ import { DATABASE_PROXY, isDatabaseServer } from '../platform/machine/process-re
 import { stateFolder, type StateFolder } from '../platform/machine/state-folder.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import { survivors } from '../platform/machine/survivors.ts';
-import { databaseUrl } from './migrate-database.ts';
+import { databaseUrl } from './migrate/migrate-database.ts';
 import { notRunning } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 

@@ -4,17 +4,17 @@
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { AddVerb, CommonOptions, VerbContext } from './verb.ts';
-import type { CapacityOptions } from './capacity.ts';
+import type { CapacityOptions } from './capacity/capacity.ts';
 import type { ChangeOptions } from './change.ts';
 import type { FollowOptions } from './cluster-follow.ts';
 import type { ControllerOptions } from './controller.ts';
-import type { SwitchoverOptions, UrlOptions } from './database.ts';
-import type { DrillOptions } from './drill.ts';
+import { addDatabase } from './database/database-commands.ts';
+import type { DrillOptions } from './drill/drill.ts';
 import type { DeployOptions } from './deploy.ts';
 import type { ExplainOptions } from './explain.ts';
 import type { LogsOptions } from './watched.ts';
-import { addLedger } from './ledger-commands.ts';
-import { addMigrate } from './migrate-commands.ts';
+import { addLedger } from './ledger/ledger-commands.ts';
+import { addMigrate } from './migrate/migrate-commands.ts';
 import type { RenderOptions } from './render.ts';
 import type { RunCommandOptions } from './run.ts';
 import type { SessionCheckOptions } from './session-check.ts';
@@ -60,7 +60,8 @@ export function commandLine(context: VerbContext, done: (code: number) => void):
   addLedger(ledger, add, onCluster);
   addDeploying(add);
   addProving(add);
-  addDatabase(add, program);
+  const database = program.command('database').description("the servers of the application's database");
+  addDatabase(database, add, onCluster);
   addSession(add, program);
   addParts(add);
   return program;
@@ -207,7 +208,7 @@ function addProving(add: AddVerb): void {
     add<CapacityOptions>(
       'capacity',
       'say how many users can be served, and what the limit is',
-      async (c, o) => (await import('./capacity.ts')).capacity(o, c),
+      async (c, o) => (await import('./capacity/capacity.ts')).capacity(o, c),
     ),
   )
     .option(
@@ -221,7 +222,7 @@ function addProving(add: AddVerb): void {
     add<DrillOptions>(
       'drill',
       'let a part of the application die while it is used, and show that nothing is lost',
-      async (c, o, [name]) => (await import('./drill.ts')).drill(name, o, c),
+      async (c, o, [name]) => (await import('./drill/drill.ts')).drill(name, o, c),
     ),
   )
     .argument('[name]', 'which drill, or all; --list says what each does')
@@ -237,44 +238,6 @@ function addProving(add: AddVerb): void {
   )
     .requiredOption('--app-resource <name>', 'the name of the App')
     .option('--timeout <time>', 'how long to wait', '10m');
-}
-
-function addDatabase(add: AddVerb, program: Command): void {
-  const database = program.command('database').description("the servers of the application's database");
-  onCluster(
-    add<CommonOptions>(
-      'status',
-      'show the servers, and say what would happen if the one that takes writes failed now',
-      async (c, o) => (await import('./database.ts')).databaseStatus(o, c),
-      database,
-    ),
-  );
-  onCluster(
-    add<UrlOptions>(
-      'url',
-      'print where the database is',
-      async (c, o) => (await import('./database.ts')).databaseUrl(o, c),
-      database,
-    ),
-  )
-    .option('--read', 'where replicas are read from')
-    .option('--login <name>', 'with user and password: of a service, or migrator');
-  onCluster(
-    add<SwitchoverOptions>(
-      'switchover',
-      'let another server take the writes; none is lost',
-      async (c, o) => (await import('./database.ts')).switchover(o, c),
-      database,
-    ),
-  ).option('--to <id>', 'which one (default: the standby)');
-  onCluster(
-    add<CommonOptions>(
-      'rotate',
-      'give the accounts other passwords and the servers another certificate, while all runs',
-      async (c, o) => (await import('./rotate-database.ts')).rotateDatabase(o, c),
-      database,
-    ),
-  );
 }
 
 function addSession(add: AddVerb, program: Command): void {
@@ -314,7 +277,7 @@ function addParts(add: AddVerb): void {
     async (c, o) => (await import('./drain.ts')).drain(o, c),
   );
   add<CommonOptions>('load', 'play users for capacity and drill, in a pod of a cluster', async (c, o) =>
-    (await import('./load.ts')).load(o, c),
+    (await import('./load/load.ts')).load(o, c),
   );
 }
 

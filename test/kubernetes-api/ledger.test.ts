@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { clusterLedger } from '../../src/cli/cluster-ledger.ts';
+import { clusterLedger } from '../../src/cli/ledger/cluster-ledger.ts';
 import type { Ledger } from '../../src/ledger/client/ledger.ts';
 import { LedgerRefusedError } from '../../src/ledger/client/ledger-error.ts';
 import { fakeApi, json, refuse, type Answer, type FakeApi } from './fake-api.ts';

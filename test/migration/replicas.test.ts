@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { replicaUrls } from '../../src/cli/migrate-database.ts';
+import { replicaUrls } from '../../src/cli/migrate/migrate-database.ts';
 import type { MigrationProgress } from '../../src/migration/progress.ts';
 import { freePort } from '../support/free-port.ts';
 import { testAccounts, type TestServer } from '../support/mariadb.ts';

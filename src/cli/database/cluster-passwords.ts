@@ -1,0 +1,139 @@
+/** The passwords of a database on a cluster, in its Secrets, as they are changed while it runs. */
+import { UserError } from '../../app/failure.ts';
+import type { App } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
+import { migratorUser } from '../../database/accounts.ts';
+import { accountsDigest, type AccountFiles } from '../../database/agent/account-files.ts';
+import { agentStateSchema } from '../../database/agent/agent-state.ts';
+import {
+  endBefore,
+  keepsCertificate,
+  makeNext,
+  useNext,
+  type FileChanges,
+} from '../../database/agent/password-change.ts';
+import { parseConnectionUrl } from '../../database/connection-url.ts';
+import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { databaseServers, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import { MIGRATOR_KEY } from '../../platform/kubernetes/objects/service-environment.ts';
+import type { Deployment, Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
+import { clusterPlaceOf, type ClusterPlace } from '../cluster-place.ts';
+import { untilFollowed, type ChangingPasswords } from './changing-passwords.ts';
+import type { CommonOptions, VerbContext } from '../verb.ts';
+
+/** A kubelet may take more than a minute until a pod has another Secret; ms. */
+const FOLLOW_TIMEOUT = 180_000;
+const ANSWER_TIMEOUT = 2_000;
+const LOOK_INTERVAL = 300;
+
+/** @throws UserError when the passwords are in a Secret of the user's */
+export async function clusterPasswords(
+  options: CommonOptions,
+  context: VerbContext,
+): Promise<ChangingPasswords> {
+  const place = await clusterPlaceOf(options, context);
+  const app = appFromData((await readApp(place.client, place.ref)).spec);
+  const own = app.database?.topology === 'external' ? undefined : app.database?.existingSecret;
+  if (own !== undefined)
+    throw new UserError(
+      `the passwords are in your Secret "${own}", so you change them there: docs/database.md says how, without a pause`,
+    );
+  return new ClusterPasswords(place, app, context.interrupted);
+}
+
+class ClusterPasswords implements ChangingPasswords {
+  readonly #place: ClusterPlace;
+  readonly #app: App;
+  readonly #signal: AbortSignal;
+
+  constructor(place: ClusterPlace, app: App, signal: AbortSignal) {
+    this.#place = place;
+    this.#app = app;
+    this.#signal = signal;
+  }
+
+  begin(): Promise<void> {
+    return this.#change(makeNext);
+  }
+
+  async use(): Promise<void> {
+    await this.#change(useNext);
+    const { database, urls } = namesOf(this.#app.name);
+    await this.#until(async () => {
+      const password = (await this.#read(database))[migratorUser];
+      const url = (await this.#read(urls))[MIGRATOR_KEY] ?? '';
+      return parseConnectionUrl(url).password === password ? [] : ['the controller'];
+    });
+    if (this.#app.ledger !== undefined) await this.#restartLedger();
+  }
+
+  /** Its pods have the password since they were started, as those of services do. */
+  async #restartLedger(): Promise<void> {
+    const { client, ref } = this.#place;
+    const place = { ...ref, name: namesOf(this.#app.name).ledger };
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
+    const patch = { spec: { template: { metadata: { annotations } } } };
+    const { metadata } = await client.mergePatch<Deployment>(RESOURCE_TYPES.Deployment, place, patch);
+    await this.#until(async () => {
+      const { status = {} } = (await client.get<Deployment>(RESOURCE_TYPES.Deployment, place)) ?? {};
+      const { observedGeneration = 0, replicas, updatedReplicas, readyReplicas } = status;
+      const isSeen = observedGeneration >= (metadata.generation ?? 0);
+      return isSeen && replicas === updatedReplicas && replicas === readyReplicas ? [] : ['the ledger'];
+    });
+  }
+
+  end(): Promise<void> {
+    return this.#change(endBefore);
+  }
+
+  /** The certificate first: a server that has the accounts as they are then has it, too. */
+  async #change(next: (files: AccountFiles) => FileChanges): Promise<void> {
+    const { certificate, database } = namesOf(this.#app.name);
+    for (const name of keepsCertificate(this.#app.database?.topology)
+      ? [database]
+      : [certificate, database]) {
+      const changes = Object.entries(next(await this.#read(name)));
+      if (changes.length > 0) await this.#write(name, changes);
+    }
+    const digest = accountsDigest(await this.#read(database));
+    await this.#until(async () => {
+      const servers = databaseServers(this.#app).map(async ({ pod }) =>
+        (await this.#digestOf(pod)) === digest ? [] : [pod],
+      );
+      return (await Promise.all(servers)).flat();
+    });
+  }
+
+  async #read(name: string): Promise<AccountFiles> {
+    const { client, ref } = this.#place;
+    const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name });
+    const data = Object.entries(secret?.data ?? {});
+    return Object.fromEntries(data.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]));
+  }
+
+  async #write(name: string, changes: readonly (readonly [string, string | null])[]): Promise<void> {
+    const { client, ref } = this.#place;
+    const data = changes.map(([key, value]) => [key, value && Buffer.from(value).toString('base64')]);
+    await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name }, { data: Object.fromEntries(data) });
+  }
+
+  /** Of the accounts that the server in a pod has; asked through the API server. */
+  async #digestOf(pod: string): Promise<string | undefined> {
+    const { client, ref } = this.#place;
+    const address = { namespace: ref.namespace, name: `${pod}:${PORTS.state}` };
+    try {
+      const path = `${objectPath(RESOURCE_TYPES.Pod, address, 'proxy')}/state`;
+      const { body } = await client.raw('GET', path, { signal: AbortSignal.timeout(ANSWER_TIMEOUT) });
+      return agentStateSchema.parse(JSON.parse(body.toString())).accounts?.digest;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** @param late who does not follow yet */
+  async #until(late: () => Promise<string[]>): Promise<void> {
+    const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
+    await untilFollowed(late, limit, LOOK_INTERVAL);
+  }
+}

@@ -1,0 +1,131 @@
+/** `database`: the servers of the application's database, their addresses, and who takes writes. */
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OperationError, UserError } from '../../app/failure.ts';
+import { loadApp } from '../../app/load.ts';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { migratorUser, serviceUser } from '../../database/accounts.ts';
+import type { Status } from '../../controller/status.ts';
+import { connectionUrl } from '../../database/connection-url.ts';
+import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
+import type { Lease } from '../../database/replication/lease.ts';
+import type { LeaseStore } from '../../database/replication/lease-store.ts';
+import { outlook } from '../../database/replication/outlook.ts';
+import type { DatabaseMember } from '../../platform/observation.ts';
+import { readIfThere } from '../../platform/json-file.ts';
+import { DATABASE_PROXY, isDatabaseServer } from '../../platform/machine/process-record.ts';
+import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
+import { survivors } from '../../platform/machine/survivors.ts';
+import type { SwitchoverOptions, UrlOptions } from './database-options.ts';
+import { EXIT_FAILED, print, printJson } from '../output.ts';
+import type { CommonOptions, VerbContext } from '../verb.ts';
+import { controlOf, notRunning, placeOf, requireRunning } from '../verb-context.ts';
+
+/** How long a switchover may take, with a replica that has to catch up before; ms. */
+const SWITCHOVER_TIMEOUT = 60_000;
+const LOOK_INTERVAL = 50;
+
+/** @returns 0 when nothing would be lost if the primary ended now */
+export async function databaseStatus(options: CommonOptions, context: VerbContext): Promise<number> {
+  const database = await statusOf(options, context);
+  const lease = hasSeveralServers(database) ? await leaseOf(options, context) : undefined;
+  const { sentence, isSafe } = outlook(database.topology, lease);
+  if (options.json === true) {
+    const standby = lease && { standby: lease.standby?.id ?? null };
+    printJson(context, { ...database, ...standby, isSafe, outlook: sentence });
+  } else for (const line of [...(database.members ?? []).map(memberLine), sentence]) print(context, line);
+  return isSafe ? 0 : EXIT_FAILED;
+}
+
+async function statusOf(options: CommonOptions, context: VerbContext): Promise<Status['database']> {
+  const control = await controlOf(options, context);
+  const status = await control.status().catch(requireRunning(options, context));
+  if (status === undefined || status.database.topology === 'none')
+    throw new UserError('the application has no database');
+  const { database } = status;
+  if (options.context === undefined || !hasSeveralServers(database)) return database;
+  const { withPositions } = await import('./cluster-database.ts');
+  return { ...database, members: await withPositions(database.members ?? [], options, context) };
+}
+
+function memberLine({ id, role, state, address = '', gtid = '', problem }: DatabaseMember): string {
+  const line = `${id.padEnd(12)} ${role.padEnd(8)} ${state.padEnd(9)} ${address} ${gtid}`.trimEnd();
+  return problem === undefined ? line : `${line}\n  ${problem}`;
+}
+
+/** Prints where the database is; with a login also its password, for programs that connect. */
+export async function databaseUrl(options: UrlOptions, context: VerbContext): Promise<number> {
+  const url = (await urlOf(options, context)).replace('//@', '//');
+  if (options.json === true) printJson(context, { url });
+  else print(context, url);
+  return 0;
+}
+
+async function urlOf(options: UrlOptions, context: VerbContext): Promise<string> {
+  if (options.context !== undefined)
+    return (await import('./cluster-database.ts')).clusterDatabaseUrl(options, context);
+  const { app, folder } = await loadApp(options.app, context.cwd);
+  const { state } = await placeOf({ ...options, app: folder }, context);
+  const { database } = app;
+  if (database === undefined || database.topology === 'external')
+    throw new UserError('Holdfast runs no database of this application');
+  const records = (await survivors(state)).map(({ record }) => record);
+  const server =
+    records.find(({ id }) => id === DATABASE_PROXY) ?? records.find(({ id }) => isDatabaseServer(id));
+  if (server === undefined) throw await notRunning({ state });
+  const port = options.read === true ? (server.sessionPort ?? server.port) : server.port;
+  const login =
+    options.login === undefined ? { user: '', password: '' } : await loginOf(state, options.login);
+  return connectionUrl({ ...login, host: server.host, port, database: database.name });
+}
+
+async function loginOf(state: StateFolder, name: string): Promise<{ user: string; password: string }> {
+  const user = name === 'migrator' ? migratorUser : serviceUser(name);
+  const password = await readIfThere(join(state.generated, 'database', user));
+  if (password !== undefined) return { user, password };
+  throw new UserError(`--login is a service or migrator, not "${name}"`);
+}
+
+/** Another member becomes the primary; writes pause for a moment and none is lost. */
+export async function switchover(options: SwitchoverOptions, context: VerbContext): Promise<number> {
+  const store = await storeOf(options, context);
+  const before = await store.read(context.interrupted);
+  if (before.primary === null && options.to === undefined)
+    throw new UserError('only a database with topology replication or galera can switch over');
+  const to = options.to ?? before.standby?.id;
+  if (to === undefined) throw new OperationError('there is no standby just now that could take over');
+  if (to === before.primary) throw new UserError(`${to} is the primary already`);
+  await ask(store, to, context.interrupted);
+  const after = await followed(store, to, context.interrupted);
+  if (options.json === true) printJson(context, { primary: after.primary, epoch: after.epoch });
+  else print(context, `${to} is the primary now, in place of ${before.primary ?? 'nobody'}.`);
+  return 0;
+}
+
+async function ask(store: LeaseStore, wanted: string, signal: AbortSignal): Promise<void> {
+  while (!(await store.change(await store.read(signal), { wanted }, signal)).isDone);
+}
+
+async function followed(store: LeaseStore, to: string, interrupted: AbortSignal): Promise<Lease> {
+  const limit = AbortSignal.any([interrupted, AbortSignal.timeout(SWITCHOVER_TIMEOUT)]);
+  for (;;) {
+    const lease = await store.read(interrupted);
+    if (lease.primary === to && lease.state === 'active') return lease;
+    if (lease.wanted !== to && lease.state === 'active')
+      throw new OperationError(`${to} can't take over: it does not answer. See: holdfast logs ${to}`);
+    if (limit.aborted)
+      throw new OperationError(`${to} has not taken over in time; ${lease.primary ?? ''} goes on`);
+    await sleep(LOOK_INTERVAL);
+  }
+}
+
+/** Of a database with several servers: who takes writes, and who may follow. */
+export async function leaseOf(options: CommonOptions, context: VerbContext): Promise<Lease> {
+  return (await storeOf(options, context)).read(context.interrupted);
+}
+
+async function storeOf(options: CommonOptions, context: VerbContext): Promise<LeaseStore> {
+  if (options.context !== undefined)
+    return (await import('./cluster-database.ts')).clusterLease(options, context);
+  return new FileLeaseStore(leaseFolder((await placeOf(options, context)).state));
+}

@@ -1,0 +1,124 @@
+/** What each drill does to an application on a cluster. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { App } from '../../app/model.ts';
+import type { InstanceStatus } from '../../controller/status.ts';
+import type { DrillName } from '../../drill/drills.ts';
+import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../platform/kubernetes/api/kube-object.ts';
+import { selectorOf } from '../../platform/kubernetes/objects/names.ts';
+import { drainedNode, evictFrom, setSchedulable } from '../../platform/kubernetes/verbs/drain-node.ts';
+import {
+  killContainer,
+  killLeader,
+  type KilledContainer,
+} from '../../platform/kubernetes/verbs/kill-container.ts';
+import type { ClusterLoad } from '../load/cluster-load.ts';
+import { whole } from './drill-application.ts';
+import { databaseHarm, harmsServers, migratorHarm, type ServerProcesses } from './drill-database.ts';
+import {
+  instancesOf,
+  NothingToHarm,
+  restart,
+  scale,
+  untilWritten,
+  victimOf,
+  type Drilled,
+  type Harm,
+} from './drill-harm.ts';
+import { undoneBy } from './lease.ts';
+
+export interface DrilledCluster {
+  readonly client: KubeClient;
+  readonly app: App;
+  readonly namespace: string;
+  readonly load: ClusterLoad;
+}
+
+/** Until nobody reaches a pod that was given no time; ms. */
+const GONE_WITHIN = 15_000;
+const PAUSE = 100;
+
+/** @throws NothingToHarm when the application has nothing of that kind */
+export async function clusterHarm(cluster: DrilledCluster, name: DrillName, drilled: Drilled): Promise<Harm> {
+  if (harmsServers(name)) return databaseHarm(name, serverContainers(cluster, drilled), drilled);
+  switch (name) {
+    case 'kill-instance':
+      return killInstance(cluster, victimOf(drilled.status, isReady));
+    case 'restart':
+      return restart(drilled);
+    case 'scale':
+      return scale(drilled);
+    case 'kill-controller':
+      return { act: () => killLeader(cluster.client, drilled.interrupted) };
+    case 'kill-migrator':
+      return migratorHarm(drilled);
+    case 'kill-ledger':
+      return killLedger(cluster, drilled);
+    case 'drain-node':
+      return drainNode(cluster, drilled);
+    case 'freeze-instance':
+      throw new NothingToHarm('no instance on a cluster can be stopped from here');
+  }
+}
+
+function isReady(instance: InstanceStatus): instance is InstanceStatus {
+  return instance.state === 'ready';
+}
+
+function killInstance({ client, namespace, load }: DrilledCluster, { id, address }: InstanceStatus): Harm {
+  return {
+    act: async () => {
+      await client.remove(RESOURCE_TYPES.Pod, { namespace, name: id }, { gracePeriodSeconds: 0 });
+      const limit = AbortSignal.timeout(GONE_WITHIN);
+      while (!limit.aborted && !(await load.ask('isUnreachable', address))) await sleep(PAUSE);
+      return undefined;
+    },
+    isNoticed: (status) => instancesOf(status).every((one) => one.id !== id),
+  };
+}
+
+function serverContainers({ client, namespace }: DrilledCluster, { interrupted }: Drilled): ServerProcesses {
+  const containerOf = (name: string): KilledContainer => ({
+    pod: { namespace, name },
+    container: 'database',
+  });
+  return {
+    kill: ({ id }) => killContainer(client, containerOf(id), interrupted),
+    suffer: async ({ id }, fault) => {
+      await client.exec({ ...containerOf(id), command: fault('container') });
+      return undefined;
+    },
+  };
+}
+
+/** All of its pods, since any of them may be the one that works. */
+async function killLedger({ client, app, namespace }: DrilledCluster, drilled: Drilled): Promise<Harm> {
+  const labelSelector = Object.entries(selectorOf(app.name, 'ledger'))
+    .map((label) => label.join('='))
+    .join();
+  const { items } = await client.list(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  if (items.length === 0) throw new NothingToHarm('the ledger does not run');
+  const kill = ({ metadata: pod }: KubeObject): Promise<string | undefined> =>
+    killContainer(client, { pod, container: 'ledger' }, drilled.interrupted);
+  return { act: () => untilWritten(items.map(kill), drilled) };
+}
+
+async function drainNode(cluster: DrilledCluster, drilled: Drilled): Promise<Harm> {
+  const { client, app, namespace, load } = cluster;
+  const place = { client, app, namespace };
+  const node = await drainedNode(place, load.node);
+  if (node === undefined)
+    throw new NothingToHarm('there are no two nodes that take pods, with instances on one of them');
+  return {
+    act: async () => {
+      const lease = undoneBy(['drill', '--release-node', node, ...drilled.options], drilled.context.env);
+      await setSchedulable(client, node, false);
+      const limit = AbortSignal.any([drilled.interrupted, AbortSignal.timeout(drilled.patience)]);
+      const left = await evictFrom(place, node, limit);
+      const { problem } =
+        left.length > 0 ? { problem: `${left.join(', ')} did not leave ${node}` } : await whole(drilled);
+      const code = await lease.undo();
+      return problem ?? (code === 0 ? undefined : `${node} takes no pods yet: kubectl uncordon ${node}`);
+    },
+  };
+}

@@ -1,0 +1,105 @@
+/** Drills an application on a cluster, with users who are played in a pod of it. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Writes } from '../../drill/writes.ts';
+import type { DrillLoad } from '../../drill/run-drill.ts';
+import type { PlayCalls } from '../../load/remote/play-calls.ts';
+import type { Ask } from '../../load/remote/remote-calls.ts';
+import { clusterControl } from '../cluster-control.ts';
+import { clusterHarm } from './cluster-drill-faults.ts';
+import { withClusterLoad } from '../load/cluster-load.ts';
+import { clusterPlayed, type TestOptions } from '../load/cluster-played.ts';
+import { leaseOf } from '../database/database.ts';
+import { patienceFor } from './drill-application.ts';
+import type { DrillPlace } from './drill-harm.ts';
+import { forDrills, HARM } from './drill-scenario.ts';
+import { ledgerOf } from '../ledger/ledger-place.ts';
+import { print } from '../output.ts';
+import type { VerbContext } from '../verb.ts';
+
+/** Between two times that the load is told that it is enough; ms. */
+const ENOUGH_PAUSE = 1_000;
+
+export async function onCluster<Result>(
+  options: TestOptions & { readonly calm: number },
+  context: VerbContext,
+  work: (place: DrillPlace) => Promise<Result>,
+): Promise<Result> {
+  const users = await clusterPlayed(options, context, HARM);
+  const { client, object, app } = users;
+  const control = await clusterControl(options, context);
+  print(context, 'a pod is started that makes the load', 'stderr');
+  return withClusterLoad({ ...users, scenario: forDrills(users.scenario) }, context, (load) => {
+    const { ask, scenario } = load;
+    print(context, `the load is that of ${scenario.source}`, 'stderr');
+    const cluster = { client, app, namespace: object.metadata.namespace ?? client.namespace, load };
+    return work({
+      control,
+      interrupted: context.interrupted,
+      patience: patienceFor(app),
+      context,
+      load: loadOver(ask),
+      calm: options.calm,
+      lease: () => leaseOf(options, context),
+      ledger: () => ledgerOf(options, context),
+      options: placeOptions(options),
+      harmOf: (name, drilled) => clusterHarm(cluster, name, drilled),
+      ...(app.database && {
+        database: { newWrites: () => writesOver(ask), killMigrator: () => ask('killMigrator') },
+      }),
+    });
+  });
+}
+
+/** By which another verb finds the application from the same folder. */
+function placeOptions({ app, context = '.', namespace }: TestOptions): string[] {
+  const given = { '--app': app, '--context': context, '--namespace': namespace };
+  return Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
+}
+
+interface Going {
+  isOver: boolean;
+}
+
+function loadOver(ask: Ask<PlayCalls>): DrillLoad {
+  let going: Going = { isOver: true };
+  return {
+    startUsers: (users) => ask('startUsers', users),
+    endUsers: () => ask('endUsers'),
+    goOn: async (users) => {
+      const own: Going = { isOver: false };
+      going = own;
+      try {
+        return await ask('goOn', users);
+      } finally {
+        own.isOver = true;
+      }
+    },
+    enough: () => void untilOver(going, ask),
+    now: () => ask('now'),
+  };
+}
+
+/** Requests may overtake each other, so it is said until it was heard. */
+async function untilOver(going: Readonly<Going>, ask: Ask<PlayCalls>): Promise<void> {
+  while (!going.isOver) {
+    await ask('enough').catch(() => undefined);
+    await sleep(ENOUGH_PAUSE);
+  }
+}
+
+function writesOver(ask: Ask<PlayCalls>): Writes {
+  let count = 0;
+  return {
+    get count() {
+      return count;
+    },
+    start: () => ask('startWrites'),
+    next: async (signal) => !signal.aborted && ask('nextWrite'),
+    lost: async () => {
+      const found = await ask('lostWrites');
+      count = found.count;
+      return found.lost;
+    },
+    end: () => ask('endWrites'),
+  };
+}

@@ -1,0 +1,92 @@
+/** What drills do to the database. A platform only says how the processes of a server are reached. */
+import { counted } from '../../app/words.ts';
+import type { Status } from '../../controller/status.ts';
+import type { DrillName } from '../../drill/drills.ts';
+import { killMigrator, type KilledMigrator } from '../../drill/killed-migrator.ts';
+import { standStill, withoutRoom, type PassingFault } from '../../drill/passing-faults.ts';
+import type { DatabaseMember } from '../../platform/observation.ts';
+import { ownProgram } from '../../platform/own-program.ts';
+import { NothingToHarm, untilWritten, type Drilled, type Harm } from './drill-harm.ts';
+import type { VerbContext } from '../verb.ts';
+
+const OF_SERVERS = ['kill-database', 'kill-primary', 'freeze-primary', 'kill-servers', 'fill-disk'] as const;
+type DatabaseDrill = (typeof OF_SERVERS)[number];
+
+export function harmsServers(name: DrillName): name is DatabaseDrill {
+  return OF_SERVERS.some((one) => one === name);
+}
+
+/** Both resolve when it is done, or with what went wrong. */
+export interface ServerProcesses {
+  readonly kill: (server: DatabaseMember) => Promise<string | undefined>;
+  readonly suffer: (server: DatabaseMember, fault: PassingFault) => Promise<string | undefined>;
+}
+
+/** @throws NothingToHarm when the application has another kind of database */
+export async function databaseHarm(
+  name: DatabaseDrill,
+  { kill, suffer }: ServerProcesses,
+  drilled: Drilled,
+): Promise<Harm> {
+  const { status, lease } = drilled;
+  requireTopology(name, status, name === 'kill-database' ? ['single'] : ['replication', 'galera']);
+  const { members = [] } = status.database;
+  const primary = primaryOf(status);
+  if (primary === undefined) throw new NothingToHarm('no server takes writes');
+  if (name === 'freeze-primary')
+    return {
+      act: () => untilWritten([suffer(primary, standStill)], drilled),
+      isNoticed: (now) => primaryOf(now)?.id !== primary.id,
+    };
+  if (name === 'fill-disk') {
+    const { standby } = await lease();
+    const copy = members.find(({ id }) => id === standby?.id);
+    if (copy === undefined) throw new NothingToHarm('no server is the standby');
+    return { act: () => untilWritten([suffer(copy, withoutRoom)], drilled) };
+  }
+  const victims = name === 'kill-servers' ? members : [primary];
+  const killed = new Set<number | undefined>(victims.flatMap(({ pid }) => pid ?? []));
+  return {
+    act: () => untilWritten(victims.map(kill), drilled),
+    isNoticed: ({ database }) => (database.members ?? []).every(({ pid }) => !killed.has(pid)),
+  };
+}
+
+/** @throws NothingToHarm */
+export function migratorHarm({ status, database }: Drilled): Harm {
+  requireTopology('kill-migrator', status, ['single', 'replication', 'galera']);
+  if (database === undefined) throw new NothingToHarm('the application has no database');
+  const found = { moved: [] as string[], lost: [] as string[] };
+  return {
+    act: async () => {
+      const { kills, statements, wrong } = await database.killMigrator();
+      found.moved.push(
+        `the migrator was killed ${counted(kills, 'time')} in ${counted(statements, 'statement')}`,
+      );
+      found.lost.push(...wrong);
+      return kills === 0 && wrong.length === 0
+        ? 'the migrator was done before it could be killed'
+        : undefined;
+    },
+    found,
+  };
+}
+
+/** @param url of the database, as it is reached from this process */
+export function killOwnMigrator(
+  url: string,
+  { env, interrupted }: Pick<VerbContext, 'env' | 'interrupted'>,
+): Promise<KilledMigrator> {
+  return killMigrator({ url, program: ownProgram, searchPath: env['PATH'] ?? '', signal: interrupted });
+}
+
+function primaryOf({ database }: Status): DatabaseMember | undefined {
+  return database.members?.find(({ role }) => role === 'primary');
+}
+
+function requireTopology(drill: string, { database }: Status, wanted: readonly string[]): void {
+  if (wanted.includes(database.topology)) return;
+  throw new NothingToHarm(
+    `${drill} needs a database with \`topology: ${wanted.join('` or `')}\`; it is ${database.topology}`,
+  );
+}

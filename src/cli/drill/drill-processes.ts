@@ -1,0 +1,94 @@
+/** What drills do to processes of this machine. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { socketHost } from '../../app/host-and-port.ts';
+import type { PassingFault } from '../../drill/passing-faults.ts';
+
+/** Ends a process and everything that was started with it, as a crash does: each leads a session of its own. */
+export function killAll(leader: number): void {
+  process.kill(-leader, 'SIGKILL');
+}
+
+/**
+ * Does it to a process and everything that was started with it, from a process that outlives this one. Resolves when it is over, or
+ * with what went wrong.
+ */
+export async function suffer(leader: number, fault: PassingFault): Promise<string | undefined> {
+  const [program, ...args] = fault({ group: leader });
+  const child = spawn(program, args, { stdio: 'ignore', detached: true });
+  const [code] = (await once(child, 'exit')) as [number | null];
+  return code === 0 ? undefined : `the process ${leader} has ended meanwhile, or could not be reached`;
+}
+
+/** How long the kernel may take to close what a killed process listened to; ms. */
+const CLOSE_TIMEOUT = 2_000;
+const LOOK_INTERVAL = 2;
+
+/** Waits until nobody listens there: a process accepts connections until its last thread has ended. */
+export async function unreachable(address: string): Promise<void> {
+  const limit = AbortSignal.timeout(CLOSE_TIMEOUT);
+  while (!limit.aborted && !(await isRefused(address))) await sleep(LOOK_INTERVAL);
+}
+
+/** How long an address may say nothing at all, as that of a pod does which is gone; ms. */
+const SILENCE = 1_000;
+
+export async function isRefused(address: string): Promise<boolean> {
+  const url = new URL(`http://${address}`);
+  const socket = connect({ host: socketHost(url), port: Number(url.port) });
+  // It may say so after it was given up.
+  socket.on('error', () => undefined);
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(SILENCE) });
+    return false;
+  } catch {
+    return true;
+  } finally {
+    socket.destroy();
+  }
+}
+
+/** A process as it was started. */
+export interface StartedProcess {
+  readonly pid: number;
+  readonly command: readonly string[];
+  /** May hold secrets. */
+  readonly env: Readonly<Record<string, string>>;
+}
+
+/** The process that has a file open, such as a lock. */
+export function holderOf(file: string): StartedProcess | undefined {
+  const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && hasOpen(name, file));
+  if (pid === undefined) return undefined;
+  const entries = textsIn(`/proc/${pid}/environ`).map((entry): [string, string] => {
+    const at = entry.indexOf('=');
+    return [entry.slice(0, at), entry.slice(at + 1)];
+  });
+  return { pid: Number(pid), command: textsIn(`/proc/${pid}/cmdline`), env: Object.fromEntries(entries) };
+}
+
+function hasOpen(pid: string, file: string): boolean {
+  try {
+    const folder = `/proc/${pid}/fd`;
+    return readdirSync(folder).some((fd) => linkOf(`${folder}/${fd}`) === file);
+  } catch {
+    // Ended meanwhile, or another user's.
+    return false;
+  }
+}
+
+function linkOf(path: string): string | undefined {
+  try {
+    return readlinkSync(path);
+  } catch {
+    // Closed meanwhile.
+    return undefined;
+  }
+}
+
+function textsIn(file: string): string[] {
+  return readFileSync(file, 'utf8').split('\0').slice(0, -1);
+}

@@ -1,0 +1,118 @@
+/** `drill`: shows on a running application, with users at work, that nothing is lost when something dies. */
+import { UserError } from '../../app/failure.ts';
+import { loadApp } from '../../app/load.ts';
+import { drillsOn, type Drill } from '../../drill/drills.ts';
+import { NumberedWrites } from '../../drill/numbered-writes.ts';
+import { hasPassed, jsonReport, textReport } from '../../drill/report.ts';
+import type { TestOptions } from '../load/cluster-played.ts';
+import { leaseOf } from '../database/database.ts';
+import { patienceFor } from './drill-application.ts';
+import { killOwnMigrator } from './drill-database.ts';
+import { machineHarm } from './drill-faults.ts';
+import type { DrillPlace } from './drill-harm.ts';
+import { forDrills, HARM } from './drill-scenario.ts';
+import { inTurn, type DrillsResult } from './drills-in-turn.ts';
+import { durationOf } from '../duration-option.ts';
+import { ledgerOf } from '../ledger/ledger-place.ts';
+import { EXIT_FAILED, print, printJson } from '../output.ts';
+import { playedApplication, type ScenarioOptions } from '../load/played-application.ts';
+import { withUsers } from '../load/played-users.ts';
+import { requireForTests } from '../load/tested-application.ts';
+import { clientOf, placeOf } from '../verb-context.ts';
+import type { VerbContext } from '../verb.ts';
+
+export interface DrillOptions extends ScenarioOptions {
+  /** Lets a node take pods again, for a drill that has been killed. */
+  readonly releaseNode?: string;
+  /** Only says which drills there are. */
+  readonly list?: boolean;
+  /** How long the load goes on before anything happens, and after everything is ready again, such as `5s`. */
+  readonly calm: string;
+  /** Also an installation that isn't marked as one to test. */
+  readonly yes?: boolean;
+}
+
+/** Runs every drill that the application has something for. */
+const ALL = 'all';
+/** @returns 0 when nothing was lost, 1 when something was */
+export async function drill(
+  name: string | undefined,
+  options: DrillOptions,
+  context: VerbContext,
+): Promise<number> {
+  const isHere = options.context === undefined;
+  if (options.releaseNode !== undefined) return releaseNode(options.releaseNode, options, context);
+  const all = drillsOn(isHere ? 'machine' : 'cluster');
+  if (options.list === true) return list(all, options, context);
+  const drills = drillsOf(all, name);
+  const calm = durationOf('--calm', options.calm);
+  const work = (place: DrillPlace): Promise<DrillsResult> =>
+    inTurn(drills, place, (shown) => {
+      if (options.json !== true) print(context, `${textReport(shown)}\n`);
+    });
+  const { onCluster } = await import('./cluster-drill.ts');
+  const result = await (isHere ? here : onCluster)({ ...options, calm }, context, work);
+  const passed = result.shown.every(hasPassed);
+  if (options.json === true)
+    printJson(context, { passed, drills: result.shown.map(jsonReport), skipped: result.skipped });
+  return passed ? 0 : EXIT_FAILED;
+}
+
+async function releaseNode(node: string, options: DrillOptions, context: VerbContext): Promise<number> {
+  const { clusterOf } = await import('../cluster-place.ts');
+  const { setSchedulable } = await import('../../platform/kubernetes/verbs/drain-node.ts');
+  await setSchedulable((await clusterOf(options, context)).client, node, true);
+  return 0;
+}
+
+/** On the application that runs on this machine. */
+async function here<Result>(
+  options: TestOptions & { readonly calm: number },
+  context: VerbContext,
+  work: (place: DrillPlace) => Promise<Result>,
+): Promise<Result> {
+  const { app, file, folder } = await loadApp(options.app, context.cwd);
+  requireForTests(app, options.yes, HARM);
+  const { tested, scenario } = await playedApplication({ app, folder }, options, context);
+  const { database } = tested;
+  const { state } = await placeOf(options, context);
+  const control = await clientOf({ folder, state });
+  return withUsers({ ...context, tested, scenario: forDrills(scenario) }, (load) =>
+    work({
+      control,
+      interrupted: context.interrupted,
+      patience: patienceFor(app),
+      context,
+      load,
+      calm: options.calm,
+      lease: () => leaseOf(options, context),
+      ledger: () => ledgerOf({ ...options, app: file }, context),
+      options: ['--app', file],
+      harmOf: (name, drilled) => machineHarm(state.lock, name, drilled),
+      ...(database && {
+        database: {
+          newWrites: () => new NumberedWrites(database.watcher),
+          killMigrator: () => killOwnMigrator(database.watcher, context),
+        },
+      }),
+    }),
+  );
+}
+
+function drillsOf(all: readonly Drill[], name: string | undefined): readonly Drill[] {
+  const found = all.filter((drill) => drill.name === name || name === ALL);
+  if (found.length > 0) return found;
+  const names = [...all.map(({ name }) => name), ALL].join(', ');
+  throw new UserError(
+    name === undefined ? `which drill? ${names}` : `there is no drill "${name}"; there are ${names}`,
+  );
+}
+
+function list(all: readonly Drill[], { json }: DrillOptions, context: VerbContext): number {
+  const drills = all.map(({ name, does, noticed }) => ({ name, does, noticed }));
+  if (json === true) printJson(context, drills);
+  else
+    for (const { name, does, noticed } of drills)
+      print(context, `${name}\n  ${does}\n  users may notice: ${noticed}`);
+  return 0;
+}

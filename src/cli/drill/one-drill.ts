@@ -1,0 +1,110 @@
+/** Carries one drill out on an application. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { defined } from '../../app/defined.ts';
+import { OperationError } from '../../app/failure.ts';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { counted } from '../../app/words.ts';
+import type { Status } from '../../controller/status.ts';
+import { outlook } from '../../database/replication/outlook.ts';
+import type { Drill } from '../../drill/drills.ts';
+import { LedgerWrites } from '../../drill/ledger-writes.ts';
+import type { Shown } from '../../drill/report.ts';
+import { runDrill } from '../../drill/run-drill.ts';
+import type { Writes } from '../../drill/writes.ts';
+import { Interrupted } from '../../load/interrupted.ts';
+import { whole } from './drill-application.ts';
+import { NothingToHarm, type Drilled, type DrillPlace, type Harm } from './drill-harm.ts';
+import { print } from '../output.ts';
+import { whatMoved, whatWasLost } from './what-moved.ts';
+
+/** Until a server may follow the primary; ms. */
+const STANDBY_TIMEOUT = 60_000;
+const LOOK_INTERVAL = 100;
+
+/** Enough for each instance to have some, and light for any machine. */
+export const USERS = 40;
+
+/** @throws NothingToHarm before anything is done */
+export async function oneDrill(drill: Drill, place: DrillPlace): Promise<Shown> {
+  const { load } = place;
+  // With sessions of their own: those of an earlier drill may have been lost.
+  const problems = await load.startUsers(USERS);
+  try {
+    if (problems.length > 0)
+      throw new OperationError(`users can't start, so nothing was done:\n  ${problems.join('\n  ')}`);
+    return await withWrites(drill, place);
+  } finally {
+    await load.endUsers();
+  }
+}
+
+async function withWrites(drill: Drill, place: DrillPlace): Promise<Shown> {
+  const { status, problem } = await whole(place);
+  if (status === undefined || problem !== undefined)
+    throw new OperationError(`nothing was done: ${problem ?? 'its status is not known'}`);
+  const writes = await writesFor(drill, status, place);
+  const drilled: Drilled = { ...place, status, ...defined({ writes }) };
+  const harm = await place.harmOf(drill.name, drilled);
+  try {
+    await writes?.start();
+    return await carriedOut(drill, harm, drilled);
+  } finally {
+    await writes?.end();
+  }
+}
+
+async function writesFor(
+  { writesTo }: Drill,
+  status: Status,
+  place: DrillPlace,
+): Promise<Writes | undefined> {
+  if (writesTo === undefined) return undefined;
+  if (writesTo === 'database') {
+    await untilSafe(status, place);
+    return place.database?.newWrites();
+  }
+  if (status.ledger === undefined) throw new NothingToHarm('the application has no ledger');
+  return new LedgerWrites(await place.ledger());
+}
+
+/** Servers are ready a little before one of them may follow the primary. */
+async function untilSafe({ database }: Status, { lease, interrupted }: DrillPlace): Promise<void> {
+  if (!hasSeveralServers(database)) return;
+  const limit = AbortSignal.any([interrupted, AbortSignal.timeout(STANDBY_TIMEOUT)]);
+  for (;;) {
+    const { isSafe, sentence } = outlook(database.topology, await lease());
+    if (isSafe) return;
+    if (interrupted.aborted) throw new Interrupted();
+    if (limit.aborted) throw new OperationError(`nothing was done: ${sentence}`);
+    await sleep(LOOK_INTERVAL);
+  }
+}
+
+async function carriedOut(drill: Drill, harm: Harm, place: Drilled): Promise<Shown> {
+  const { context, load, calm, writes, status: before } = place;
+  let after = before;
+  const outcome = await runDrill({
+    drill,
+    load,
+    calm,
+    users: USERS,
+    harm: harm.act,
+    recovery: async () => {
+      const { status, problem } = await whole(place, harm.isNoticed);
+      after = status ?? before;
+      return problem;
+    },
+    progress: (text) => print(context, `  ${text}`, 'stderr'),
+    signal: context.interrupted,
+  });
+  const { found = { moved: [], lost: [] } } = harm;
+  const moved = [...whatMoved(before, after), ...found.moved];
+  const lost = [...whatWasLost(before, after), ...found.lost, ...(await lostWrites(drill, writes))];
+  return { drill, outcome, moved, lost, ...defined({ writes: writes?.count }) };
+}
+
+async function lostWrites({ writesTo }: Drill, writes: Writes | undefined): Promise<readonly string[]> {
+  const lost = (await writes?.lost()) ?? [];
+  if (writes === undefined || lost.length === 0) return [];
+  return [`${lost.length} of ${counted(writes.count, 'write')} that the ${writesTo} had acknowledged`];
+}

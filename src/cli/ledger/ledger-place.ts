@@ -1,0 +1,45 @@
+/** Which ledger a verb is about, and which key has signed its checkpoints. */
+import { UserError } from '../../app/failure.ts';
+import { Ledger } from '../../ledger/client/ledger.ts';
+import { readIfThere } from '../../platform/json-file.ts';
+import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
+import { ledgerFiles, ledgerUrl } from '../../platform/machine/prepared-ledger.ts';
+import { LEDGER } from '../../platform/machine/process-record.ts';
+import { survivors } from '../../platform/machine/survivors.ts';
+import { notRunning, placeOf } from '../verb-context.ts';
+import type { CommonOptions, VerbContext } from '../verb.ts';
+
+/** The application's on a cluster, that of LEDGER_URL, as services have it, or the application's on this machine. @throws UserError */
+export async function ledgerOf(options: CommonOptions, context: VerbContext): Promise<Ledger> {
+  if (options.context !== undefined) {
+    const { clusterLedger } = await import('./cluster-ledger.ts');
+    return clusterLedger(options, context);
+  }
+  const given = context.env['LEDGER_URL'];
+  if (options.app === undefined && given !== undefined && given !== '') return new Ledger({ url: given });
+  return new Ledger({ url: await machineUrl(options, context) });
+}
+
+async function machineUrl(options: CommonOptions, context: VerbContext): Promise<string> {
+  const place = await placeOf(options, context);
+  await checkStateFolder(place.state);
+  const running = await survivors(place.state);
+  if (running.length === 0) throw await notRunning(place);
+  const ledger = running.find(({ record }) => record.id === LEDGER)?.record;
+  const token = await readIfThere(ledgerFiles(place.state).token);
+  if (ledger === undefined || token === undefined)
+    throw new UserError(
+      'no ledger runs here: holdfast.yaml needs `ledger: { store: database }`; then see holdfast status',
+    );
+  return ledgerUrl(ledger.port, token);
+}
+
+/** What the application signs with, as the machine or the cluster keeps it, and never as the log tells. */
+export async function seedOf(options: CommonOptions, context: VerbContext): Promise<string | undefined> {
+  if (options.context !== undefined) {
+    const { clusterSeed } = await import('./cluster-ledger.ts');
+    return clusterSeed(options, context);
+  }
+  const { state } = await placeOf(options, context);
+  return readIfThere(ledgerFiles(state).seed);
+}

@@ -1,0 +1,27 @@
+/** `ledger serve`: a process of the ledger, on a machine or in a pod. */
+import { UserError } from '../../app/failure.ts';
+import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
+import type { CheckpointStore } from '../../ledger/guard.ts';
+import { ledgerSettings } from '../../ledger/service/ledger-settings.ts';
+import { runLedger } from '../../ledger/service/run-ledger.ts';
+import { print } from '../output.ts';
+import type { CommonOptions, VerbContext } from '../verb.ts';
+
+/** Runs until a signal ends it. */
+export async function ledgerServe(_options: CommonOptions, context: VerbContext): Promise<number> {
+  const log = (text: string): void => print(context, `${new Date().toISOString()} ${text}`);
+  const settings = ledgerSettings(context.env);
+  await runLedger(settings, await checkpointsIn(context), log, context.interrupted);
+  return 0;
+}
+
+/** In a folder, or in a ConfigMap of the pod's namespace. */
+async function checkpointsIn({ env }: VerbContext): Promise<CheckpointStore> {
+  const { HOLDFAST_LEDGER_CHECKPOINTS: folder, HOLDFAST_LEDGER_CONFIG_MAP: map } = env;
+  if (map !== undefined) {
+    const { clusterCheckpoints } = await import('../../platform/kubernetes/ledger-checkpoints.ts');
+    return clusterCheckpoints(env, map);
+  }
+  if (folder !== undefined) return checkpointFolder(folder);
+  throw new UserError('HOLDFAST_LEDGER_CHECKPOINTS is missing: the folder where checkpoints are kept');
+}

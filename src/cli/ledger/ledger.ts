@@ -1,0 +1,121 @@
+/** `ledger append`, `tail`, `prove`, `erase`: the application's logs from the command line. */
+import { text as readText } from 'node:stream/consumers';
+import { UserError } from '../../app/failure.ts';
+import { printable } from '../../app/words.ts';
+import type { Ledger } from '../../ledger/client/ledger.ts';
+import { LedgerConflictError, LedgerRefusedError } from '../../ledger/client/ledger-error.ts';
+import type { Entry } from '../../ledger/entry.ts';
+import { ledgerOf } from './ledger-place.ts';
+import { print, printJson } from '../output.ts';
+import type { CommonOptions, VerbContext } from '../verb.ts';
+
+export interface LedgerAppendOptions extends CommonOptions {
+  readonly key: string;
+}
+
+export interface LedgerTailOptions extends CommonOptions {
+  readonly from?: number;
+  readonly follow?: boolean;
+}
+
+export interface LedgerProveOptions extends CommonOptions {
+  readonly size?: number;
+}
+
+/** How many entries `tail` begins with. */
+const LAST = 10;
+
+/** The payload is what comes on standard input, every byte of it. */
+export async function ledgerAppend(
+  log: string,
+  { key, ...options }: LedgerAppendOptions,
+  context: VerbContext,
+): Promise<number> {
+  const ledger = await ledgerOf(options, context);
+  const payload = await readText(process.stdin);
+  printJson(context, await ledger.append(log, { key, payload }).catch(asUserError));
+  return 0;
+}
+
+export async function ledgerTail(
+  log: string,
+  options: LedgerTailOptions,
+  context: VerbContext,
+): Promise<number> {
+  const ledger = await ledgerOf(options, context);
+  const show = (entry: Entry): void => {
+    if (options.json === true) printJson(context, entry);
+    else
+      print(
+        context,
+        `${entry.seq}  ${entry.time}  ${printable(entry.key)}  ${printable(entry.payload ?? '(erased)')}`,
+      );
+  };
+  const first = options.from ?? Math.max(1, (await sizeOf(ledger, log)) - LAST + 1);
+  if (options.follow === true) {
+    const follow = async (): Promise<void> => {
+      for await (const entry of ledger.follow(log, first, context.interrupted)) show(entry);
+    };
+    await follow().catch(asUserError);
+    return 0;
+  }
+  for (let from = first; !context.interrupted.aborted;) {
+    const entries = await ledger.read(log, from).catch(asUserError);
+    entries.forEach(show);
+    if (entries.length === 0) break;
+    from += entries.length;
+  }
+  return 0;
+}
+
+/** A log begins with its first entry: until then it has none. */
+async function sizeOf(ledger: Ledger, log: string): Promise<number> {
+  const { size } = await ledger.state(log).catch((error: unknown) => {
+    if (error instanceof LedgerRefusedError && error.cause === 404) return { size: 0 };
+    return asUserError(error);
+  });
+  return size;
+}
+
+export async function ledgerProve(
+  log: string,
+  seq: string,
+  { size, ...options }: LedgerProveOptions,
+  context: VerbContext,
+): Promise<number> {
+  const ledger = await ledgerOf(options, context);
+  printJson(context, await ledger.prove(log, numberOf(seq), size).catch(asUserError));
+  return 0;
+}
+
+export async function ledgerKey(log: string, options: CommonOptions, context: VerbContext): Promise<number> {
+  const ledger = await ledgerOf(options, context);
+  const { publicKey } = await ledger.state(log).catch(asUserError);
+  if (options.json === true) printJson(context, { log, publicKey });
+  else print(context, publicKey);
+  return 0;
+}
+
+export async function ledgerErase(
+  log: string,
+  seq: string,
+  options: CommonOptions,
+  context: VerbContext,
+): Promise<number> {
+  const ledger = await ledgerOf(options, context);
+  const entry = await ledger.erase(log, numberOf(seq)).catch(asUserError);
+  if (options.json === true) printJson(context, entry);
+  else print(context, `The payload of entry ${entry.seq} is gone; its number, time and hash stay.`);
+  return 0;
+}
+
+function numberOf(text: string): number {
+  if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+  throw new UserError(`an entry has a number from 1 on, not ${JSON.stringify(text)}`);
+}
+
+/** What the ledger refuses is for whoever has asked. */
+export function asUserError(error: unknown): never {
+  const isTheirs = error instanceof LedgerRefusedError || error instanceof LedgerConflictError;
+  throw isTheirs ? new UserError(error.message, { cause: error }) : error;
+}

@@ -1,0 +1,86 @@
+/** Users who are played in a pod of the application's cluster, for a verb that runs elsewhere. */
+import { randomBytes } from 'node:crypto';
+import type { App } from '../../app/model.ts';
+import { Interrupted } from '../../load/interrupted.ts';
+import { CALL_TOKEN } from '../../load/remote/calls-api.ts';
+import type { Play, PlayCalls } from '../../load/remote/play-calls.ts';
+import { remoteCalls, type Ask } from '../../load/remote/remote-calls.ts';
+import type { Scenario } from '../../load/scenario/scenario.ts';
+import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
+import { namesOf } from '../../platform/kubernetes/objects/names.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { startLoadPod, type LoadPod } from '../../platform/kubernetes/verbs/load-pod.ts';
+import type { VerbContext } from '../verb.ts';
+
+const TOKEN_BYTES = 24;
+
+export interface ClusterUsers extends Omit<Play, 'url'> {
+  readonly client: KubeClient;
+  readonly object: AppObject;
+  readonly app: App;
+}
+
+export interface ClusterLoad {
+  readonly ask: Ask<PlayCalls>;
+  /** As it is played. */
+  readonly scenario: Scenario;
+  /** Where the pod is. */
+  readonly node: string | undefined;
+}
+
+/** Calls `work` with the users in the database, none of whom has started yet. However it ends, they leave, and the pod goes. */
+export async function withClusterLoad<Result>(
+  { scenario, isGuessed, ...place }: ClusterUsers,
+  { interrupted, hurried }: VerbContext,
+  work: (load: ClusterLoad) => Promise<Result>,
+): Promise<Result> {
+  const token = randomBytes(TOKEN_BYTES).toString('base64url');
+  // As services reach each other: HTTP also where users have HTTPS.
+  const play: Play = { scenario, isGuessed, url: `http://${namesOf(place.app.name).router}` };
+  const files = { token, 'play.json': JSON.stringify(play) };
+  const pod = await startLoadPod({ ...place, files, signal: interrupted }).catch((error: unknown) => {
+    throw interrupted.aborted ? new Interrupted() : error;
+  });
+  try {
+    const ask = remoteCalls<PlayCalls>((path, body) => pod.send(path, body, { [CALL_TOKEN]: token }));
+    return await withPlay({ ask, pod, interrupted, hurried }, work);
+  } finally {
+    await pod.remove();
+  }
+}
+
+interface Asked extends Pick<VerbContext, 'interrupted' | 'hurried'> {
+  readonly ask: Ask<PlayCalls>;
+  readonly pod: LoadPod;
+}
+
+async function withPlay<Result>(
+  { ask, pod, interrupted, hurried }: Asked,
+  work: (load: ClusterLoad) => Promise<Result>,
+): Promise<Result> {
+  // It is asked all the time, by which the pod sees that somebody is there.
+  const over = ask('over');
+  over.catch(() => undefined);
+  const finish = (): void => void ask('finish').catch(() => undefined);
+  interrupted.addEventListener('abort', finish);
+  try {
+    const scenario = await ask('begin');
+    const result = await work({ ask, scenario, node: pod.node });
+    finish();
+    await over;
+    return result;
+  } catch (error) {
+    // Whatever was asked last may have been given up.
+    throw interrupted.aborted ? new Interrupted() : error;
+  } finally {
+    interrupted.removeEventListener('abort', finish);
+    finish();
+    await Promise.race([over.catch(() => undefined), aborted(hurried)]);
+  }
+}
+
+/** Whoever is in a hurry does not wait until every user has said that she goes: the pod sees to it. */
+async function aborted(signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
+  await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+}

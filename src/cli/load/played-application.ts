@@ -1,0 +1,32 @@
+/** A running application with what its users do. */
+import type { App } from '../../app/model.ts';
+import { answeredScenario } from '../../load/answered-steps.ts';
+import { defaultScenario } from '../../load/scenario/default-scenario.ts';
+import { findScenario } from '../../load/scenario/find-scenario.ts';
+import type { Scenario } from '../../load/scenario/scenario.ts';
+import { print } from '../output.ts';
+import { testedApplication, type TestedApplication } from './tested-application.ts';
+import type { CommonOptions, VerbContext } from '../verb.ts';
+
+export interface ScenarioOptions extends CommonOptions {
+  /** A scenario file. */
+  readonly scenario?: string;
+}
+
+export interface PlayedApplication {
+  readonly tested: TestedApplication;
+  readonly scenario: Scenario;
+}
+
+/** @throws UserError when it does not run, is not ready, or nothing is known that its users could do */
+export async function playedApplication(
+  { app, folder }: { readonly app: App; readonly folder: string },
+  options: ScenarioOptions,
+  context: VerbContext,
+): Promise<PlayedApplication> {
+  const found = await findScenario(options.scenario, { folder, cwd: context.cwd });
+  const tested = await testedApplication(app, folder, { options, context });
+  const scenario = found ?? (await answeredScenario(defaultScenario(app), tested.url));
+  print(context, `the load is that of ${scenario.source}`, 'stderr');
+  return { tested, scenario };
+}

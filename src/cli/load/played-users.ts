@@ -1,0 +1,61 @@
+/** Plays the users of an application, and sees to it that nothing of them is left. */
+import { availableParallelism } from 'node:os';
+import { Load } from '../../load/load.ts';
+import { withData } from '../../load/prepared-data.ts';
+import type { Scenario } from '../../load/scenario/scenario.ts';
+import { ownProgram } from '../../platform/own-program.ts';
+
+/** One process makes load for this many processors: it is light beside what it asks for. */
+const PROCESSORS_FOR_ONE = 4;
+
+/** Where users reach the application, and the database that they are in; its URL holds a password. */
+export interface PlayedPlace {
+  readonly url: string;
+  readonly database?: { readonly writer: string };
+}
+
+export interface UsersPlace {
+  readonly scenario: Scenario;
+  readonly tested: PlayedPlace;
+  /** Aborted when it is to end, and when it is to end at once. */
+  readonly interrupted: AbortSignal;
+  readonly hurried: AbortSignal;
+}
+
+/** Calls `work` with the users in the database, none of whom has started yet. However it ends, they leave. */
+export async function withUsers<Result>(
+  { scenario, tested, interrupted, hurried }: UsersPlace,
+  work: (load: Load) => Promise<Result>,
+): Promise<Result> {
+  return withData(scenario.users, tested.database?.writer, async () => {
+    const load = startLoad(scenario, tested.url);
+    const stop = (): void => load.stop();
+    interrupted.addEventListener('abort', stop);
+    try {
+      return await work(load);
+    } finally {
+      interrupted.removeEventListener('abort', stop);
+      await ended(load, hurried);
+    }
+  });
+}
+
+/** Whoever is in a hurry does not wait until every user has said that she goes. */
+async function ended(load: Load, hurried: AbortSignal): Promise<void> {
+  const close = (): void => void load.close();
+  hurried.addEventListener('abort', close);
+  try {
+    await load.endUsers();
+  } catch (error) {
+    if (!hurried.aborted) throw error;
+  } finally {
+    hurried.removeEventListener('abort', close);
+    await load.close();
+  }
+}
+
+function startLoad(scenario: Scenario, url: string): Load {
+  const parts = Math.max(1, Math.floor(availableParallelism() / PROCESSORS_FOR_ONE));
+  const program = { program: ownProgram, args: ['capacity', '--load'] };
+  return Load.start(program, { scenario, url, parts, seed: Date.now() % 1_000_000_000 });
+}

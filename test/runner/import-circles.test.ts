@@ -1,0 +1,39 @@
+/** The linter finds circles of imports, but not those that a lazy `import()` closes. */
+import assert from 'node:assert/strict';
+import { globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+
+/** @param sources texts by their paths. @returns the files of one circle; none when there is no circle */
+function circleIn(sources: ReadonlyMap<string, string>): string[] {
+  const clear = new Set<string>();
+  const walk = (files: Iterable<string>, way: readonly string[]): string[] => {
+    for (const file of files) {
+      if (way.includes(file)) return way.slice(way.indexOf(file));
+      if (clear.has(file)) continue;
+      const imports = (sources.get(file) ?? '').matchAll(/(?:from |import\(\s*)'(\.[^']+)'/g);
+      const circle = walk(
+        [...imports].map(([, path = '']) => join(dirname(file), path)),
+        [...way, file],
+      );
+      if (circle.length > 0) return circle;
+      clear.add(file);
+    }
+    return [];
+  };
+  return walk(sources.keys(), []);
+}
+
+test('no source imports itself by way of others', () => {
+  const files = globSync('src/**/*.ts');
+  assert.ok(files.includes('src/main.ts'));
+  assert.deepEqual(circleIn(new Map(files.map((file) => [file, readFileSync(file, 'utf8')]))), []);
+});
+
+test('a circle of a type and a lazy import is found', () => {
+  const sources = new Map([
+    ['a.ts', "await import('./b/b.ts');"],
+    ['b/b.ts', "import type { A } from '../a.ts';"],
+  ]);
+  assert.deepEqual(circleIn(sources), ['a.ts', 'b/b.ts']);
+});
