@@ -2,44 +2,32 @@
  * A database with several servers on this machine: an agent for each server, which looks after it and decides with the others who is the
  * primary, and a proxy in front of them. All of them outlive the controller, which only starts what is missing.
  */
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import { OperationError } from '../../app/failure.ts';
-import type { SeveralServers } from '../../app/several-servers.ts';
-import type { DatabaseAccounts } from '../../database/accounts.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
 import { nextToReplace } from '../../database/replication/next-to-replace.ts';
-import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { serverPaths } from '../../database/single-server.ts';
 import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../observation.ts';
-import { requireProgram } from '../programs.ts';
 import type { DatabaseParts } from './database-parts.ts';
-import { logFile } from './machine-instances.ts';
-import { DATABASE, DATABASE_PROXY, type ProcessRecord } from './process-record.ts';
+import {
+  HOST,
+  isOfAgent,
+  memberFolder,
+  startAgent,
+  startProxy,
+  templateOf,
+  type PreparedMembers,
+} from './member-processes.ts';
+import { DATABASE, DATABASE_PROXY } from './process-record.ts';
 import { leaseFolder } from './state-folder.ts';
 
-export interface PreparedMembers {
-  readonly topology: SeveralServers;
-  readonly memory: number;
-  readonly accounts: DatabaseAccounts;
-  readonly members: readonly MemberSettings[];
-  readonly writesAlone: boolean;
-  /** Where the proxy listens. */
-  readonly writePort: number;
-  readonly readPort: number;
-}
-
-const HOST = '127.0.0.1';
-/** Marks the record of an agent, by how its servers copy each other. A server that was started without one has to be started anew. */
-const AGENTS = { replication: 'agent', galera: 'galera' } as const;
 /** How long an agent may take for an answer, a server for its end, and the first one to take the writes; ms. */
 const ANSWER_TIMEOUT = 1_000;
 const SHUTDOWN_TIMEOUT = 60_000;
@@ -117,7 +105,7 @@ export class MachineMembers {
   /** A primary of an earlier version does not tell whom it knows: then whoever has no data is new. */
   #isNew(id: string): boolean {
     const { knows } = [...this.#states.values()].find(({ role }) => role === 'primary') ?? {};
-    return !(knows?.includes(id) ?? existsSync(serverPaths(this.#folder(id)).data));
+    return !(knows?.includes(id) ?? existsSync(serverPaths(memberFolder(this.#parts.state, id)).data));
   }
 
   async start(id: string): Promise<void> {
@@ -125,10 +113,10 @@ export class MachineMembers {
     if (prepared === undefined || this.#isCurrent(id, prepared)) return;
     // What runs by itself, or for others, goes on as a member with its data.
     if (this.#parts.table.isRunning(id)) await this.#end(id, this.#signal);
-    if (id === DATABASE_PROXY) return this.#startProxy(prepared);
+    if (id === DATABASE_PROXY) return startProxy(this.#parts, prepared);
     const member = prepared.members.find((candidate) => candidate.id === id);
     this.#watches.get(id)?.beginAnew();
-    if (member !== undefined) await this.#startAgent(member, prepared);
+    if (member !== undefined) await startAgent(this.#parts, member, prepared);
   }
 
   /** Any part of a database with several servers. */
@@ -225,76 +213,6 @@ export class MachineMembers {
     }
   }
 
-  async #startAgent(member: MemberSettings, prepared: PreparedMembers): Promise<void> {
-    const { table, state, searchPath } = this.#parts;
-    const { id, port, agentPort, group } = member;
-    const groupPorts = group && [group.groupPort, group.transferPort];
-    const { accounts, memory, members } = prepared;
-    // The agent is a verb of the very program that runs here.
-    const [, program = ''] = process.argv;
-    await table.start(
-      {
-        id,
-        role: 'replica',
-        host: HOST,
-        port,
-        sessionPort: agentPort,
-        template: templateOf(id, prepared),
-        ...defined({ groupPorts }),
-      },
-      {
-        program: process.execPath,
-        args: [program, 'agent'],
-        cwd: state.database,
-        output: logFile(state.logs, id),
-        env: {
-          PATH: searchPath,
-          HOLDFAST_DATABASE_NAME: accounts.database,
-          HOLDFAST_DATABASE_MEMORY: String(memory),
-          HOLDFAST_ACCOUNTS_FOLDER: join(state.generated, 'database'),
-          HOLDFAST_DATA: this.#folder(id),
-          HOLDFAST_FOLDER: join(state.sockets, id),
-          HOLDFAST_DATABASE_PORT: String(port),
-          HOLDFAST_PROBE_PORT: String(agentPort),
-          HOLDFAST_HOST: HOST,
-          HOLDFAST_MEMBER: id,
-          HOLDFAST_TOPOLOGY: prepared.topology,
-          HOLDFAST_MEMBERS: JSON.stringify(members),
-          HOLDFAST_LEASE_FOLDER: leaseFolder(state),
-          ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
-        },
-      },
-    );
-  }
-
-  /** The first one has the data that a single server had. */
-  #folder(id: string): string {
-    const { database } = this.#parts.state;
-    return id === DATABASE ? database : join(database, 'members', id);
-  }
-
-  async #startProxy(prepared: PreparedMembers): Promise<void> {
-    const { table, state, searchPath } = this.#parts;
-    const file = join(state.database, 'proxy.cfg');
-    await writeProxyFiles(file, { ...prepared, host: HOST });
-    await table.start(
-      {
-        id: DATABASE_PROXY,
-        host: HOST,
-        port: prepared.writePort,
-        sessionPort: prepared.readPort,
-        template: templateOf(DATABASE_PROXY, prepared),
-      },
-      {
-        program: requireProgram('haproxy', searchPath),
-        args: ['-db', '-f', file],
-        cwd: state.database,
-        output: logFile(state.logs, DATABASE_PROXY),
-        env: { PATH: searchPath },
-      },
-    );
-  }
-
   /** The agent ends its server. */
   async #end(id: string, hurry: AbortSignal): Promise<void> {
     const { table } = this.#parts;
@@ -309,21 +227,4 @@ export class MachineMembers {
 
 function isFirstAtWork({ primary, state }: Lease): boolean {
   return primary === DATABASE && state === 'active';
-}
-
-/** A server that was started without such an agent is no member yet. */
-function isOfAgent({ template = '' }: ProcessRecord): boolean {
-  return Object.values(AGENTS).some((kind) => template.startsWith(kind));
-}
-
-/** An agent is told who the others are when it is started. One of an earlier version does not speak encrypted with them. */
-function templateOf(id: string, { topology, members, memory, writesAlone }: PreparedMembers): string {
-  // Replicas have ports of a Galera cluster only while they still are one.
-  const known = members.map(({ group, ...member }) => ({
-    ...member,
-    ...(topology === 'galera' ? { group } : {}),
-  }));
-  const speaks = id === DATABASE_PROXY ? [] : ['encrypted'];
-  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), ...speaks]);
-  return `${AGENTS[topology]}-${createHash('sha256').update(told).digest('hex').slice(0, 16)}`;
 }

@@ -1,0 +1,118 @@
+/** The processes of a database with several servers on this machine: what each is started with, and how its record tells that. */
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { defined } from '../../app/defined.ts';
+import type { SeveralServers } from '../../app/several-servers.ts';
+import type { DatabaseAccounts } from '../../database/accounts.ts';
+import type { MemberSettings } from '../../database/agent/agent-settings.ts';
+import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
+import { requireProgram } from '../programs.ts';
+import type { DatabaseParts } from './database-parts.ts';
+import { logFile } from './machine-instances.ts';
+import { DATABASE, DATABASE_PROXY, type ProcessRecord } from './process-record.ts';
+import { leaseFolder, type StateFolder } from './state-folder.ts';
+
+export interface PreparedMembers {
+  readonly topology: SeveralServers;
+  readonly memory: number;
+  readonly accounts: DatabaseAccounts;
+  readonly members: readonly MemberSettings[];
+  readonly writesAlone: boolean;
+  /** Where the proxy listens. */
+  readonly writePort: number;
+  readonly readPort: number;
+}
+
+export const HOST = '127.0.0.1';
+/** Marks the record of an agent, by how its servers copy each other. A server that was started without one has to be started anew. */
+const AGENTS = { replication: 'agent', galera: 'galera' } as const;
+
+export async function startAgent(
+  parts: DatabaseParts,
+  member: MemberSettings,
+  prepared: PreparedMembers,
+): Promise<void> {
+  const { table, state, searchPath } = parts;
+  const { id, port, agentPort, group } = member;
+  const groupPorts = group && [group.groupPort, group.transferPort];
+  const { accounts, memory, members } = prepared;
+  // The agent is a verb of the very program that runs here.
+  const [, program = ''] = process.argv;
+  await table.start(
+    {
+      id,
+      role: 'replica',
+      host: HOST,
+      port,
+      sessionPort: agentPort,
+      template: templateOf(id, prepared),
+      ...defined({ groupPorts }),
+    },
+    {
+      program: process.execPath,
+      args: [program, 'agent'],
+      cwd: state.database,
+      output: logFile(state.logs, id),
+      env: {
+        PATH: searchPath,
+        HOLDFAST_DATABASE_NAME: accounts.database,
+        HOLDFAST_DATABASE_MEMORY: String(memory),
+        HOLDFAST_ACCOUNTS_FOLDER: join(state.generated, 'database'),
+        HOLDFAST_DATA: memberFolder(state, id),
+        HOLDFAST_FOLDER: join(state.sockets, id),
+        HOLDFAST_DATABASE_PORT: String(port),
+        HOLDFAST_PROBE_PORT: String(agentPort),
+        HOLDFAST_HOST: HOST,
+        HOLDFAST_MEMBER: id,
+        HOLDFAST_TOPOLOGY: prepared.topology,
+        HOLDFAST_MEMBERS: JSON.stringify(members),
+        HOLDFAST_LEASE_FOLDER: leaseFolder(state),
+        ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
+      },
+    },
+  );
+}
+
+/** The first one has the data that a single server had. */
+export function memberFolder({ database }: StateFolder, id: string): string {
+  return id === DATABASE ? database : join(database, 'members', id);
+}
+
+export async function startProxy(parts: DatabaseParts, prepared: PreparedMembers): Promise<void> {
+  const { table, state, searchPath } = parts;
+  const file = join(state.database, 'proxy.cfg');
+  await writeProxyFiles(file, { ...prepared, host: HOST });
+  await table.start(
+    {
+      id: DATABASE_PROXY,
+      host: HOST,
+      port: prepared.writePort,
+      sessionPort: prepared.readPort,
+      template: templateOf(DATABASE_PROXY, prepared),
+    },
+    {
+      program: requireProgram('haproxy', searchPath),
+      args: ['-db', '-f', file],
+      cwd: state.database,
+      output: logFile(state.logs, DATABASE_PROXY),
+      env: { PATH: searchPath },
+    },
+  );
+}
+
+/** A server that was started without such an agent is no member yet. */
+export function isOfAgent({ template = '' }: ProcessRecord): boolean {
+  return Object.values(AGENTS).some((kind) => template.startsWith(kind));
+}
+
+/** An agent is told who the others are when it is started. One of an earlier version does not speak encrypted with them. */
+export function templateOf(id: string, { topology, members, memory, writesAlone }: PreparedMembers): string {
+  // Replicas have ports of a Galera cluster only while they still are one.
+  const known = members.map(({ group, ...member }) => ({
+    ...member,
+    ...(topology === 'galera' ? { group } : {}),
+  }));
+  const speaks = id === DATABASE_PROXY ? [] : ['encrypted'];
+  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), ...speaks]);
+  return `${AGENTS[topology]}-${createHash('sha256').update(told).digest('hex').slice(0, 16)}`;
+}
