@@ -13,3 +13,8 @@ export interface ApplicationPlace {
   /** The environment that `from` values are taken from. */
   readonly shell: Readonly<Record<string, string | undefined>>;
 }
+
+/** For whoever was its controller. */
+export function removedText(folder: string): string {
+  return `the state of the application in ${folder} was removed; what it had started runs on: see holdfast status`;
+}

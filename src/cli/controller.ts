@@ -5,7 +5,7 @@ import { loadApp, type AppLocation } from '../app/load.ts';
 import { stateFolder } from '../platform/machine/state-folder.ts';
 import { EXIT_TAKEN, print } from './output.ts';
 import { runApplication } from './running-application.ts';
-import { type Ending } from './application-place.ts';
+import { removedText, type Ending } from './application-place.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 export interface ControllerOptions extends CommonOptions {
@@ -50,9 +50,4 @@ async function runIn({ file, folder }: AppLocation, context: VerbContext): Promi
   } finally {
     context.interrupted.removeEventListener('abort', end);
   }
-}
-
-/** For whoever was its controller. */
-export function removedText(folder: string): string {
-  return `the state of the application in ${folder} was removed; what it had started runs on: see holdfast status`;
 }

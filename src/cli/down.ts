@@ -6,7 +6,6 @@ import { endOrphans } from '../platform/machine/orphans.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import { ControllerLost, NotRunning } from './control-client.ts';
 import { print, printJson } from './output.ts';
-import { endLeftovers } from './running-application.ts';
 import { clientOf, placeOf, type Place } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 
@@ -24,6 +23,7 @@ export async function down(options: CommonOptions, context: VerbContext): Promis
   for (;;) {
     if (await asked(() => client.end())) break;
     const progress = (text: string): void => print(context, text, 'stderr');
+    const { endLeftovers } = await import('./running-application.ts');
     if (await endLeftovers({ ...place, shell: context.env }, progress, context.hurried)) break;
     if (limit.aborted)
       throw new OperationError(

@@ -14,15 +14,14 @@ import { refuseOrphans } from '../platform/machine/orphans.ts';
 import { controlSocket, stateFolder } from '../platform/machine/state-folder.ts';
 import { openStateFolder } from '../platform/machine/open-state-folder.ts';
 import { ControllerLost, controlClient, NotRunning, requireStillRunning } from './control-client.ts';
-import { removedText } from './controller.ts';
 import { follow } from './follow.ts';
 import { lastLines } from './log-reader.ts';
 import { describeProblems, EXIT_FAILED, EXIT_TAKEN, EXIT_USER, print, printJson } from './output.ts';
 import { isDecided, Progress } from './progress.ts';
 import { renderPlan } from './render-plan.ts';
 import { painter } from './render-status.ts';
-import { planApplication, runApplication, type RunningApplication } from './running-application.ts';
-import { type ApplicationPlace } from './application-place.ts';
+import type { RunningApplication } from './running-application.ts';
+import { removedText, type ApplicationPlace } from './application-place.ts';
 import { schemaHint } from './schema-hint.ts';
 import { showOutput } from './show-output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
@@ -53,6 +52,8 @@ export async function up(options: UpOptions, context: VerbContext): Promise<numb
   const target: Target = { app, file, folder, state: stateFolder(folder), shell: context.env };
   if (options.dryRun === true) return showPlan(target, options, context);
   if (options.detach === true) return upDetached(target, options, context);
+  // Two thirds of all modules are the controller's, which `--detach` would load once here and once there.
+  const { runApplication } = await import('./running-application.ts');
   const running = await runApplication(target);
   return running === undefined
     ? applyToRunning(target, options, context)
@@ -60,6 +61,7 @@ export async function up(options: UpOptions, context: VerbContext): Promise<numb
 }
 
 async function showPlan(target: Target, options: UpOptions, context: VerbContext): Promise<number> {
+  const { planApplication } = await import('./running-application.ts');
   const phases = (await planApplication(target)) ?? (await clientOf(target).preview(shellValues(target)));
   if (options.json === true) printJson(context, phases);
   else print(context, renderPlan(phases, painter(context.stdout)));
