@@ -194,6 +194,7 @@ export class Controller<P extends Prepared> {
 
   async #round(): Promise<void> {
     const waiters = this.#roundWaiters.splice(0);
+    this.#atWork.observe();
     try {
       await this.#look();
       const planned = this.#planned;

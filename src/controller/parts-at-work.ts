@@ -14,6 +14,8 @@ export class PartsAtWork {
   readonly #underWay = new Map<string, Promise<void>>();
   /** When a part whose step failed may be tried again; ms since the epoch. */
   readonly #notBefore = new Map<string, number>();
+  /** Their steps ended after the last observation began, which may show them as they were before. */
+  readonly #unobserved = new Set<string>();
 
   constructor(listener: WorkListener) {
     this.#listener = listener;
@@ -23,8 +25,14 @@ export class PartsAtWork {
     return [...this.#underWay.keys()];
   }
 
+  /** An observation begins, which shows what every step has done that has ended by now. */
+  observe(): void {
+    this.#unobserved.clear();
+  }
+
   mayBegin(part: string): boolean {
-    return !this.#underWay.has(part) && Date.now() >= (this.#notBefore.get(part) ?? 0);
+    if (this.#underWay.has(part) || this.#unobserved.has(part)) return false;
+    return Date.now() >= (this.#notBefore.get(part) ?? 0);
   }
 
   begin(part: string, step: () => Promise<void>): void {
@@ -45,6 +53,7 @@ export class PartsAtWork {
       await this.#listener.failed(part, error);
     } finally {
       this.#underWay.delete(part);
+      this.#unobserved.add(part);
       this.#listener.ended();
     }
   }
