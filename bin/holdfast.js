@@ -15,6 +15,8 @@ const built = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const source = fileURLToPath(new URL('../src/main.ts', import.meta.url));
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 const hasSource = existsSync(source);
+/** By then a process has loaded what it needs; ms. */
+const LOADED_AFTER = 5_000;
 
 // Sources are TypeScript, which Node takes since 22.18.
 if (major > 22 || (major === 22 && minor >= 18) || (major >= 20 && !hasSource)) await run();
@@ -25,6 +27,8 @@ async function run() {
   const { XDG_CACHE_HOME, HOME } = process.env;
   const caches = XDG_CACHE_HOME ?? (HOME === undefined ? undefined : join(HOME, '.cache'));
   if (caches !== undefined) modules.enableCompileCache?.(join(caches, 'holdfast'));
+  // Node writes it when a process ends in order, which a controller or an agent may never do.
+  setTimeout(() => modules.flushCompileCache?.(), LOADED_AFTER).unref();
   await import(hasSource ? source : built);
 }
 

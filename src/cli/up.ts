@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { OperationError, UserError } from '../app/failure.ts';
 import { loadApp } from '../app/load.ts';
 import type { App } from '../app/model.ts';
@@ -13,6 +12,7 @@ import type { Status } from '../controller/status.ts';
 import { refuseOrphans } from '../platform/machine/orphans.ts';
 import { controlSocket, stateFolder } from '../platform/machine/state-folder.ts';
 import { openStateFolder } from '../platform/machine/open-state-folder.ts';
+import { ownProgram } from '../platform/own-program.ts';
 import { ControllerLost, controlClient, NotRunning, requireStillRunning } from './control-client.ts';
 import { follow } from './follow.ts';
 import { lastLines } from './log-reader.ts';
@@ -194,13 +194,16 @@ interface StartedController {
 async function startController(target: Target): Promise<StartedController> {
   const log = await open(target.state.controllerLog, 'a', 0o600);
   const { size } = await log.stat();
-  const program = fileURLToPath(new URL('../../bin/holdfast.js', import.meta.url));
-  const child = spawn(process.execPath, [...CONTROLLER_FLAGS, program, 'controller', '--app', target.file], {
-    cwd: target.folder,
-    detached: true,
-    stdio: ['ignore', log.fd, log.fd],
-    env: target.shell,
-  });
+  const child = spawn(
+    process.execPath,
+    [...CONTROLLER_FLAGS, ownProgram, 'controller', '--app', target.file],
+    {
+      cwd: target.folder,
+      detached: true,
+      stdio: ['ignore', log.fd, log.fd],
+      env: target.shell,
+    },
+  );
   const spawned = once(child, 'spawn');
   const gone = new AbortController();
   child.once('exit', () => gone.abort());

@@ -6,7 +6,7 @@ import { defined } from '../../app/defined.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import type { LedgerObservation } from '../observation.ts';
-import { ownProgram } from '../own-program.ts';
+import { ownCompiledCode, ownProgram } from '../own-program.ts';
 import { PreparationOutdated } from '../platform.ts';
 import type { DatabaseParts } from './database-parts.ts';
 import { logFile } from './machine-instances.ts';
@@ -73,7 +73,7 @@ export class MachineLedger {
         output: logFile(state.logs, LEDGER),
         env: {
           PATH: searchPath,
-          NODE_COMPILE_CACHE: state.compiled,
+          NODE_COMPILE_CACHE: ownCompiledCode(state.compiled),
           DATABASE_URL: databaseUrl,
           HOST: LEDGER_HOST,
           PORT: String(port),

@@ -6,6 +6,7 @@ import type { SeveralServers } from '../../app/several-servers.ts';
 import type { DatabaseAccounts } from '../../database/accounts.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
+import { ownCompiledCode, ownProgram } from '../own-program.ts';
 import { requireProgram } from '../programs.ts';
 import type { DatabaseParts } from './database-parts.ts';
 import { logFile } from './machine-instances.ts';
@@ -36,8 +37,6 @@ export async function startAgent(
   const { id, port, agentPort, group } = member;
   const groupPorts = group && [group.groupPort, group.transferPort];
   const { accounts, memory, members } = prepared;
-  // The agent is a verb of the very program that runs here.
-  const [, program = ''] = process.argv;
   await table.start(
     {
       id,
@@ -50,11 +49,12 @@ export async function startAgent(
     },
     {
       program: process.execPath,
-      args: [program, 'agent'],
+      args: [ownProgram, 'agent'],
       cwd: state.database,
       output: logFile(state.logs, id),
       env: {
         PATH: searchPath,
+        NODE_COMPILE_CACHE: ownCompiledCode(state.compiled),
         HOLDFAST_DATABASE_NAME: accounts.database,
         HOLDFAST_DATABASE_MEMORY: String(memory),
         HOLDFAST_ACCOUNTS_FOLDER: join(state.generated, 'database'),
