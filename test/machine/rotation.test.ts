@@ -8,6 +8,8 @@ import { connectionOptions } from '../../src/database/connection-url.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
+import { inSoak } from '../support/soak.ts';
+import { think } from '../support/think.ts';
 import { askAs } from '../routing/load.ts';
 
 const file = (database: string): string => `name: shop
@@ -33,6 +35,7 @@ async function visit(port: number, signal: AbortSignal): Promise<{ count: number
   for (; !signal.aborted; count += 1) {
     const { status, body } = await askAs(port, 'ann');
     if (status !== 200) failed.push(`${status} ${body}`);
+    await think(2);
   }
   return { count, failed };
 }
@@ -58,7 +61,7 @@ async function secretsOf(app: AppFolder): Promise<Map<string, string>> {
 for (const [what, database] of [
   ['one server', 'topology: single, memory: 16Mi'],
   ['several servers, with their certificate,', 'topology: replication, memory: 32Mi'],
-  ['a Galera cluster', 'topology: galera, memory: 32Mi'],
+  ...inSoak([['a Galera cluster', 'topology: galera, memory: 32Mi'] as const], []),
 ] as const)
   test(`passwords of ${what} change under load, no request fails, and those from before end`, async () => {
     await using app = await AppFolder.create(file(database));

@@ -13,6 +13,7 @@ import { checkOut, RELEASED } from '../support/released.ts';
 import { services } from '../support/services.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { callAll, connectToDatabase } from './support.ts';
+import { think } from '../support/think.ts';
 
 /** The last one whose servers spoke in the clear. */
 const UNENCRYPTED = '8d9cc8c';
@@ -115,11 +116,13 @@ function speaksEncrypted(identityFile: string): boolean {
 /** One entry after the other, as a client without special rights. @returns those that were acknowledged */
 async function keepWriting(url: string, signal: AbortSignal): Promise<number[]> {
   const acknowledged: number[] = [];
-  for (let n = 1; !signal.aborted; n += 1)
+  for (let n = 1; !signal.aborted; n += 1) {
     await write(url, n).then(
       () => acknowledged.push(n),
       () => delay(50),
     );
+    await think(1);
+  }
   return acknowledged;
 }
 

@@ -22,6 +22,8 @@ const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
 const IS_ROOT = process.getuid?.() === 0;
 /** Some tests compute while others wait for servers: more files than processors keep those busy. */
 const LANES = IS_SOAK || !IS_ROOT ? 1 : availableParallelism() + 1;
+/** So many more take the place of the cluster when it has ended. */
+const LANES_AFTER_CLUSTER = LANES === 1 ? 0 : 2;
 /** Processes for the tests that only compute. */
 const COMPUTING = 2;
 const CLUSTERS = IS_SOAK ? 2 : 1;
@@ -85,10 +87,9 @@ async function runTheOthers(): Promise<void> {
   ]);
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));
-  await Promise.all([
-    inLanes(onMachine.map(IS_ROOT ? alone : here), LANES, (job) => runHere(job, env), tell),
-    runOnClusters(env),
-  ]);
+  const waiting = onMachine.map(IS_ROOT ? alone : here);
+  const work = (lanes: number): Promise<void> => inLanes(waiting, lanes, (job) => runHere(job, env), tell);
+  await Promise.all([work(LANES), runOnClusters(env).then(() => work(LANES_AFTER_CLUSTER))]);
 }
 
 async function runOnClusters(env: Readonly<Record<string, string>>): Promise<void> {
