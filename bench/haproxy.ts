@@ -7,10 +7,10 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { requireProgram } from '../src/platform/programs.ts';
-import { haproxyArguments } from '../src/routing/haproxy-config.ts';
-import type { RouterSockets } from '../src/routing/router-spec.ts';
-import { infoField } from '../src/routing/runtime-replies.ts';
-import { RuntimeSocket } from '../src/routing/runtime-socket.ts';
+import { haproxyArguments } from '../src/routing/router/config/haproxy-config.ts';
+import type { RouterSockets } from '../src/routing/router/config/router-spec.ts';
+import { infoField } from '../src/routing/router/runtime/runtime-replies.ts';
+import { RuntimeSocket } from '../src/routing/router/runtime/runtime-socket.ts';
 import { eventually } from './condition.ts';
 import { cpuSeconds } from './process-cost.ts';
 

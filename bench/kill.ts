@@ -5,8 +5,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { controlClient } from '../src/cli/control-client.ts';
 import type { InstanceStatus, Status } from '../src/controller/status.ts';
-import { HaproxyRouter } from '../src/routing/haproxy-router.ts';
-import { RuntimeSocket } from '../src/routing/runtime-socket.ts';
+import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
+import { RuntimeSocket } from '../src/routing/router/runtime/runtime-socket.ts';
 import type { Bench } from './bench.ts';
 import { eventually } from './condition.ts';
 import { Example } from './example.ts';

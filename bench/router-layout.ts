@@ -1,6 +1,6 @@
 /** The configurations that the router's bench compares, and the ports that they use. Pure. */
-import { haproxyConfig } from '../src/routing/haproxy-config.ts';
-import type { BackendSpec, RouterSockets } from '../src/routing/router-spec.ts';
+import { haproxyConfig } from '../src/routing/router/config/haproxy-config.ts';
+import type { BackendSpec, RouterSockets } from '../src/routing/router/config/router-spec.ts';
 
 export const HOST = '127.0.0.1';
 /** Header that names the user of the stateful service. */

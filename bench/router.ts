@@ -6,8 +6,8 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HaproxyRouter } from '../src/routing/haproxy-router.ts';
-import { RouterFiles } from '../src/routing/router-files.ts';
+import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
+import { RouterFiles } from '../src/routing/router/router-files.ts';
 import { alike } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';
 import type { Bench } from './bench.ts';

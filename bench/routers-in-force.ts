@@ -8,7 +8,7 @@ import { RESOURCE_TYPES, type KubeObject } from '../src/platform/kubernetes/api/
 import { namesOf } from '../src/platform/kubernetes/objects/names.ts';
 import type { Pod, Secret } from '../src/platform/kubernetes/observe/kinds.ts';
 import { routerStates, tokenSecret, type RouterStates } from '../src/platform/kubernetes/router-states.ts';
-import { decodeTableText } from '../src/routing/published-structure.ts';
+import { decodeTableText } from '../src/routing/router/published-structure.ts';
 import type { Community } from '../test/kubernetes/support/community.ts';
 
 const APP = 'community';

@@ -1,6 +1,6 @@
 /** The configurations of the data planes that the bench of routing compares. Pure. */
-import { haproxyConfig } from '../src/routing/haproxy-config.ts';
-import type { RouterSockets } from '../src/routing/router-spec.ts';
+import { haproxyConfig } from '../src/routing/router/config/haproxy-config.ts';
+import type { RouterSockets } from '../src/routing/router/config/router-spec.ts';
 import { HOST, USER_HEADER, type PlaneSpec } from './router-layout.ts';
 
 export const SERVICE = 'login';

@@ -8,7 +8,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { delimiter, join } from 'node:path';
-import { RouterFiles } from '../src/routing/router-files.ts';
+import { RouterFiles } from '../src/routing/router/router-files.ts';
 import { alike } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';
 import { eventually } from './condition.ts';

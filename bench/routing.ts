@@ -6,9 +6,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { HaproxyRouter } from '../src/routing/haproxy-router.ts';
+import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../src/routing/owner-table.ts';
-import { RouterFiles } from '../src/routing/router-files.ts';
+import { RouterFiles } from '../src/routing/router/router-files.ts';
 import { OWNER_TABLES } from '../src/routing/tables/make-table.ts';
 import { alike, type Member } from '../src/routing/tables/member.ts';
 import { steadyTable } from '../src/routing/tables/steady.ts';

@@ -11,7 +11,7 @@ import { test, type TestContext } from 'node:test';
 import { addressCommands, type ProxySpec } from '../../src/database/replication/proxy-config.ts';
 import { writeProxyFiles } from '../../src/database/replication/proxy-files.ts';
 import { startTool } from '../../src/database/replication/tool.ts';
-import { RuntimeSocket } from '../../src/routing/runtime-socket.ts';
+import { RuntimeSocket } from '../../src/routing/router/runtime/runtime-socket.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { serveDrain } from '../../src/platform/kubernetes/drain/drain-server.ts';
-import { TOKEN_HEADER } from '../../src/routing/router-state.ts';
+import { TOKEN_HEADER } from '../../src/routing/router/router-state.ts';
 import { eventually, HOST } from '../support/haproxy.ts';
 import { TOKEN, type ClusterRouter } from './cluster-router.ts';
 import { loopback } from './loopback.ts';

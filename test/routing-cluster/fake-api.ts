@@ -7,7 +7,7 @@ import type {
   WatchObjects,
 } from '../../src/platform/kubernetes/router/router-source.ts';
 import { encodeTable, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { encodeStructure, type PublishedStructure } from '../../src/routing/published-structure.ts';
+import { encodeStructure, type PublishedStructure } from '../../src/routing/router/published-structure.ts';
 
 export const APP = 'shop';
 

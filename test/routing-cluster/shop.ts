@@ -1,6 +1,6 @@
 /** An application for the tests: `login` keeps sessions, `web` does not; two routers may serve it. */
 import { TestInstance } from '../support/haproxy.ts';
-import type { PublishedStructure } from '../../src/routing/published-structure.ts';
+import type { PublishedStructure } from '../../src/routing/router/published-structure.ts';
 import { alike } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';

@@ -6,9 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
 import { OperationError, UserError } from '../../src/app/failure.ts';
-import { checkConfig } from '../../src/routing/check-config.ts';
+import { checkConfig } from '../../src/routing/router/check-config.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { CommandRefused, RouterUnreachable, RuntimeSocket } from '../../src/routing/runtime-socket.ts';
+import {
+  CommandRefused,
+  RouterUnreachable,
+  RuntimeSocket,
+} from '../../src/routing/router/runtime/runtime-socket.ts';
 import { alike } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, haproxyBinary, HOST, TestInstance, TestRouter } from '../support/haproxy.ts';

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { pinKey } from '../../src/routing/haproxy-backend.ts';
+import { pinKey } from '../../src/routing/router/config/haproxy-backend.ts';
 import { slotOf, SLOTS } from '../../src/protocol/slot.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';

@@ -1,7 +1,7 @@
 /** A load balancer or proxy before the router: its questions, its connections, and what it says of the user. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { END_COMMAND } from '../../src/routing/router-end.ts';
+import { END_COMMAND } from '../../src/routing/router/config/router-end.ts';
 import type { ConfigChange, Layout } from '../support/haproxy.ts';
 import { HOST, TestInstance, TestRouter } from '../support/haproxy.ts';
 

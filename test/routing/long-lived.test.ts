@@ -6,7 +6,7 @@ import { request, type IncomingMessage } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import type { Duplex } from 'node:stream';
 import { afterEach, test } from 'node:test';
-import type { BackendSpec } from '../../src/routing/router-spec.ts';
+import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
 import { alike } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';

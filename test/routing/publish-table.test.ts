@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import * as fc from 'fast-check';
-import { HaproxyRouter } from '../../src/routing/haproxy-router.ts';
+import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
 import { movedSlots, ownerOfSlot, type OwnerTable } from '../../src/routing/owner-table.ts';
 import { SLOTS } from '../../src/protocol/slot.ts';
-import { changesFile, EPOCH_ENTRY, mapFile } from '../../src/routing/router-maps.ts';
+import { changesFile, EPOCH_ENTRY, mapFile } from '../../src/routing/router/config/router-maps.ts';
 import { alike } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { TestRouter, type Layout } from '../support/haproxy.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import type { BackendSpec } from '../../src/routing/router-spec.ts';
+import type { BackendSpec } from '../../src/routing/router/config/router-spec.ts';
 import { ownerOf } from '../../src/routing/owner-table.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
 import { alike } from '../../src/routing/tables/member.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { afterEach, test } from 'node:test';
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { ownerMap } from '../../src/routing/router-maps.ts';
+import { ownerMap } from '../../src/routing/router/config/router-maps.ts';
 import { alike } from '../../src/routing/tables/member.ts';
 import { steadyTable } from '../../src/routing/tables/steady.ts';
 import { eventually, HOST, TestInstance, TestRouter, type Layout } from '../support/haproxy.ts';

@@ -4,8 +4,8 @@ import { SERVICE_LABEL } from '../../src/platform/kubernetes/objects/names.ts';
 import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { decodeStructure, decodeTableText } from '../../src/routing/published-structure.ts';
-import type { RouterState } from '../../src/routing/router-state.ts';
+import { decodeStructure, decodeTableText } from '../../src/routing/router/published-structure.ts';
+import type { RouterState } from '../../src/routing/router/router-state.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 
 export class SimulatedRouters {

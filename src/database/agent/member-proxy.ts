@@ -6,7 +6,7 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../app/failure.ts';
-import { RuntimeSocket } from '../../routing/runtime-socket.ts';
+import { RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
 import { addressCommands, type ProxySpec } from '../replication/proxy-config.ts';
 import { writeProxyFiles } from '../replication/proxy-files.ts';
 import { startTool } from '../replication/tool.ts';

@@ -2,7 +2,7 @@
  * Two addresses that never change, in front of servers whose roles do: one for writes, at which nobody but the primary ever
  * answers, and one for reads. HAProxy asks the agents; a server that loses its role loses its connections.
  */
-import { address, quoted, token } from '../../routing/haproxy-words.ts';
+import { address, quoted, token } from '../../routing/router/config/haproxy-words.ts';
 import type { MemberAddress } from './member-parts.ts';
 
 export interface ProxySpec {

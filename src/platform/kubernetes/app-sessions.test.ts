@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { encodeCompact } from '../../routing/hand-over/compact-table.ts';
 import type { CopiedTable } from '../../routing/hand-over/copied-table.ts';
 import { draftOf, followingTable } from '../../routing/hand-over/following-table.ts';
-import { TABLE_KEY } from '../../routing/published-structure.ts';
+import { TABLE_KEY } from '../../routing/router/published-structure.ts';
 import { givingInstance } from '../../../test/support/giving-instance.ts';
 import { AppSessions, type SessionInput } from './app-sessions.ts';
 import type { ConfigMap } from './observe/kinds.ts';

@@ -12,7 +12,7 @@ import { isCopied } from '../../routing/hand-over/copied-table.ts';
 import type { HandOver } from '../../routing/hand-over/next-change.ts';
 import { SessionWatch, type Heard } from '../../routing/hand-over/session-watch.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import { decodeStoredText, TABLE_KEY } from '../../routing/published-structure.ts';
+import { decodeStoredText, TABLE_KEY } from '../../routing/router/published-structure.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { HandOverWork, type StoreTable } from '../hand-over-work.ts';
 import { leavingMembers } from '../leaving-members.ts';

@@ -8,7 +8,7 @@ import type { App } from '../../app/model.ts';
 import { makeGroupCertificate } from '../../database/galera/group-certificate.ts';
 import { requireSameName } from '../../database/same-name.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import { HISTORY_KEY } from '../../routing/published-structure.ts';
+import { HISTORY_KEY } from '../../routing/router/published-structure.ts';
 import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { Observation } from '../observation.ts';

@@ -3,7 +3,7 @@
  * is another one or has to work by something else: at rest nobody is asked.
  */
 import { restartDelay, type Backoff } from '../../scaling/backoff.ts';
-import type { RouterState } from '../../routing/router-state.ts';
+import type { RouterState } from '../../routing/router/router-state.ts';
 import { digest } from './objects/manifest.ts';
 import { conditionOf, type Pod } from './observe/kinds.ts';
 import { routingLack, type ExpectedRouting } from './observe/routing-lack.ts';

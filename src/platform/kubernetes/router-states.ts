@@ -1,7 +1,12 @@
 /** Asks the routers of an application, over their state API. What can't be asked is not known: never an error. */
 import type { z } from 'zod';
 import { inUrl } from '../../app/host-and-port.ts';
-import { instanceState, routerState, TOKEN_HEADER, type RouterState } from '../../routing/router-state.ts';
+import {
+  instanceState,
+  routerState,
+  TOKEN_HEADER,
+  type RouterState,
+} from '../../routing/router/router-state.ts';
 import { namesOf, PORTS } from './objects/names.ts';
 import { conditionOf, type Pod, type Secret } from './observe/kinds.ts';
 

@@ -5,7 +5,7 @@ import {
   PRIVATE_KEY,
   readCertificate,
   type Certificate,
-} from '../../routing/certificate.ts';
+} from '../../routing/router/certificate.ts';
 import { userSecret } from './secret-store.ts';
 import type { StateFolder } from './state-folder.ts';
 

@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { defined } from '../../app/defined.ts';
 import type { App, Service } from '../../app/model.ts';
-import { RouterUnreachable } from '../../routing/runtime-socket.ts';
+import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
 import { followsLoad, type InstanceLoad, type LoadSample } from '../../scaling/load.ts';
 import { LoadLooks } from '../../scaling/load-looks.ts';
 import type { InstanceObservation, RouterObservation } from '../observation.ts';

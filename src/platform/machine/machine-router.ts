@@ -6,14 +6,14 @@
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
-import { checkConfig } from '../../routing/check-config.ts';
-import { haproxyArguments, haproxyConfig } from '../../routing/haproxy-config.ts';
-import { HaproxyRouter, type ObservedRouter } from '../../routing/haproxy-router.ts';
+import { checkConfig } from '../../routing/router/check-config.ts';
+import { haproxyArguments, haproxyConfig } from '../../routing/router/config/haproxy-config.ts';
+import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import { reloadInto, untilPinsSurvive } from '../../routing/reload.ts';
-import { RouterFiles } from '../../routing/router-files.ts';
-import type { RouterSpec } from '../../routing/router-spec.ts';
-import { RouterUnreachable, RuntimeSocket } from '../../routing/runtime-socket.ts';
+import { reloadInto, untilPinsSurvive } from '../../routing/router/reload.ts';
+import { RouterFiles } from '../../routing/router/router-files.ts';
+import type { RouterSpec } from '../../routing/router/config/router-spec.ts';
+import { RouterUnreachable, RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
 import { restartDelay } from '../../scaling/backoff.ts';
 import type {
   BackendObservation,

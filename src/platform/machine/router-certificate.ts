@@ -2,10 +2,10 @@
 import { defined } from '../../app/defined.ts';
 import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
-import { expiryWarning } from '../../routing/certificate.ts';
-import type { HaproxyRouter } from '../../routing/haproxy-router.ts';
-import { renewCertificate } from '../../routing/renew-certificate.ts';
-import type { RouterFiles } from '../../routing/router-files.ts';
+import { expiryWarning } from '../../routing/router/certificate.ts';
+import type { HaproxyRouter } from '../../routing/router/runtime/haproxy-router.ts';
+import { renewCertificate } from '../../routing/router/renew-certificate.ts';
+import type { RouterFiles } from '../../routing/router/router-files.ts';
 import type { RouterObservation } from '../observation.ts';
 import { machineCertificate } from './machine-certificate.ts';
 import type { StateFolder } from './state-folder.ts';

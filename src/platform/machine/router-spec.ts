@@ -1,9 +1,9 @@
 /** What the router is told of a prepared application and its instances. Pure. */
 import { defined } from '../../app/defined.ts';
 import type { App } from '../../app/model.ts';
-import { backendsOf } from '../../routing/app-backends.ts';
-import { isProxied } from '../../routing/load-balancer.ts';
-import type { RouterSpec, ServerSpec } from '../../routing/router-spec.ts';
+import { backendsOf } from '../../routing/router/config/app-backends.ts';
+import { isProxied } from '../../routing/router/config/load-balancer.ts';
+import type { RouterSpec, ServerSpec } from '../../routing/router/config/router-spec.ts';
 import type { InstanceObservation } from '../observation.ts';
 import { inUrl } from '../../app/host-and-port.ts';
 import type { MachinePrepared } from './prepared.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { OperationError } from '../../app/failure.ts';
-import { decodeStoredText, decodeTableText } from '../published-structure.ts';
+import { decodeStoredText, decodeTableText } from '../router/published-structure.ts';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { encodeCompact } from './compact-table.ts';

@@ -8,7 +8,7 @@ import { namesOf, SERVICE_LABEL } from '../../../src/platform/kubernetes/objects
 import { followPodLogs } from '../../../src/platform/kubernetes/verbs/pod-logs.ts';
 import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/wishes.ts';
 import { isCopied } from '../../../src/routing/hand-over/copied-table.ts';
-import { decodeStoredText, TABLE_KEY } from '../../../src/routing/published-structure.ts';
+import { decodeStoredText, TABLE_KEY } from '../../../src/routing/router/published-structure.ts';
 import { until } from '../../cluster/until.ts';
 import { isReady } from './community.ts';
 import type { Holdfast, TestNamespace } from './holdfast.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '../../../routing/published-structure.ts';
+import { decodeTableText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
 import { parseHistoryText } from '../../../routing/table-history.ts';
 import { alike } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';

@@ -2,7 +2,7 @@
 import { OperationError } from '../../../app/failure.ts';
 import { encodeStored } from '../../../routing/hand-over/stored-table.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/published-structure.ts';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
 import { parseHistoryText, withChange, type TableChange } from '../../../routing/table-history.ts';
 
 export interface NextTable extends Pick<TableChange, 'at' | 'reason'> {

@@ -7,7 +7,7 @@ import {
   PRIVATE_KEY,
   readCertificate,
   type Certificate,
-} from '../../../routing/certificate.ts';
+} from '../../../routing/router/certificate.ts';
 import type { KubeObject } from '../api/kube-object.ts';
 
 export interface TlsSecret extends KubeObject {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { makeCertificate } from '../../../../test/support/certificates.ts';
 import { FULL, NAMESPACE, surroundings } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
-import { decodeStructure, encodeStructure } from '../../../routing/published-structure.ts';
+import { decodeStructure, encodeStructure } from '../../../routing/router/published-structure.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { routerLayer } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';

@@ -1,7 +1,7 @@
 /** The objects of an application's routers: HAProxy with its driver, two or more. Pure. */
 import { defined } from '../../../app/defined.ts';
 import type { App } from '../../../app/model.ts';
-import type { PublishedStructure } from '../../../routing/published-structure.ts';
+import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import {

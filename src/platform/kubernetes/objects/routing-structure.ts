@@ -2,9 +2,9 @@
 import { defined } from '../../../app/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
-import { backendsOf } from '../../../routing/app-backends.ts';
-import { isProxied } from '../../../routing/load-balancer.ts';
-import type { PublishedStructure } from '../../../routing/published-structure.ts';
+import { backendsOf } from '../../../routing/router/config/app-backends.ts';
+import { isProxied } from '../../../routing/router/config/load-balancer.ts';
+import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import { digest } from './manifest.ts';
 import { namesOf } from './names.ts';
 

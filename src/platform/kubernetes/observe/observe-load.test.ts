@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
 import { LoadLooks } from '../../../scaling/load-looks.ts';
 import type { InstanceObservation } from '../../observation.ts';
-import type { RouterState } from '../../../routing/router-state.ts';
+import type { RouterState } from '../../../routing/router/router-state.ts';
 import type { Pod } from './kinds.ts';
 import { observeLoad } from './observe-load.ts';
 

@@ -4,7 +4,7 @@ import { appFromData } from '../../../app/parse.ts';
 import { FULL, prepared } from '../../../../test/simulation/rendered.ts';
 import { alike } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
-import type { RouterState } from '../../../routing/router-state.ts';
+import type { RouterState } from '../../../routing/router/router-state.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { Pod } from './kinds.ts';
 import { expectedRouting, routingLack, servingRouters } from './routing-lack.ts';

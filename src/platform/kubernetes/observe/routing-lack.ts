@@ -5,7 +5,7 @@
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { Stateful } from '../../../app/model.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
-import type { RouterState } from '../../../routing/router-state.ts';
+import type { RouterState } from '../../../routing/router/router-state.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { ClusterPrepared } from '../objects/prepared.ts';
 import { holds, isOnSilentNode, type Pod } from './kinds.ts';

@@ -1,8 +1,12 @@
 /** Answers what a router is asked, from what HAProxy says at that moment. */
 import { OperationError } from '../../../app/failure.ts';
-import type { HaproxyRouter, ObservedBackend, ObservedRouter } from '../../../routing/haproxy-router.ts';
-import type { InstanceState, RoutedServerState, RouterState } from '../../../routing/router-state.ts';
-import type { SharedPins } from '../../../routing/shared-pins.ts';
+import type {
+  HaproxyRouter,
+  ObservedBackend,
+  ObservedRouter,
+} from '../../../routing/router/runtime/haproxy-router.ts';
+import type { InstanceState, RoutedServerState, RouterState } from '../../../routing/router/router-state.ts';
+import type { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
 import { structureOf } from './router-plan.ts';
 import type { Endpoint, RouterView } from './router-view.ts';
 import type { AskedRouter } from './state-api.ts';

@@ -7,7 +7,7 @@
  * name it: others have its users then; when it ends, is not ready, and HAProxy's checks find it down; or when it has
  * vanished, is down, and no table names it.
  */
-import type { ObservedBackend } from '../../../routing/haproxy-router.ts';
+import type { ObservedBackend } from '../../../routing/router/runtime/haproxy-router.ts';
 import { serverId, type RunningRouter } from './router-plan.ts';
 import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
 import { TableMemory } from './table-memory.ts';

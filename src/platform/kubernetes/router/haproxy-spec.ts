@@ -1,8 +1,8 @@
 /** What HAProxy is configured with, from what a router sees. Pure. */
 import { defined } from '../../../app/defined.ts';
-import type { PublishedStructure } from '../../../routing/published-structure.ts';
-import type { ObservedRouter } from '../../../routing/haproxy-router.ts';
-import { hasPins, type RouterSpec } from '../../../routing/router-spec.ts';
+import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
+import type { ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import { hasPins, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
 import { xxh32 } from '../../../protocol/xxh32.ts';
 import { PORTS } from '../objects/names.ts';
 import { serverId, wantedServers } from './router-plan.ts';

@@ -1,7 +1,7 @@
 /** What the running HAProxy says of itself, for the plan. */
-import type { HaproxyRouter, ObservedRouter } from '../../../routing/haproxy-router.ts';
-import { RouterUnreachable } from '../../../routing/runtime-socket.ts';
-import type { SharedPins } from '../../../routing/shared-pins.ts';
+import type { HaproxyRouter, ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import { RouterUnreachable } from '../../../routing/router/runtime/runtime-socket.ts';
+import type { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
 import { doubtful, type RunningRouter } from './router-plan.ts';
 import { silentPeers } from './silent-peers.ts';
 

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PORTS } from '../objects/names.ts';
-import { routerState, TOKEN_HEADER, type RouterState } from '../../../routing/router-state.ts';
+import { routerState, TOKEN_HEADER, type RouterState } from '../../../routing/router/router-state.ts';
 import type { RouterPeer } from './router-view.ts';
 
 const ANSWER_WITHIN = 1_000;

@@ -1,7 +1,7 @@
 /** The steps of a round's plan, done to the running HAProxy. */
-import type { HaproxyRouter } from '../../../routing/haproxy-router.ts';
-import type { RouterFiles } from '../../../routing/router-files.ts';
-import type { SharedPins } from '../../../routing/shared-pins.ts';
+import type { HaproxyRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import type { RouterFiles } from '../../../routing/router/router-files.ts';
+import type { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
 import { serverKey, type RouterStep } from './router-plan.ts';
 
 /** How long requests in flight may go on at an instance that has gone; ms. */

@@ -5,12 +5,12 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OperationError } from '../../../app/failure.ts';
-import { HaproxyRouter, type ObservedRouter } from '../../../routing/haproxy-router.ts';
-import { PINS_TIMEOUT, reloadInto } from '../../../routing/reload.ts';
-import { RouterFiles } from '../../../routing/router-files.ts';
-import { hasPins, type RouterSpec } from '../../../routing/router-spec.ts';
-import { RuntimeSocket } from '../../../routing/runtime-socket.ts';
-import { SharedPins } from '../../../routing/shared-pins.ts';
+import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import { PINS_TIMEOUT, reloadInto } from '../../../routing/router/reload.ts';
+import { RouterFiles } from '../../../routing/router/router-files.ts';
+import { hasPins, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
+import { RuntimeSocket } from '../../../routing/router/runtime/runtime-socket.ts';
+import { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
 import { restartDelay, STABLE_AFTER } from '../../../scaling/backoff.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointMemory, type ToldByHaproxy } from './endpoint-memory.ts';

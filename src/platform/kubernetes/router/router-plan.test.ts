@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { ObservedServer } from '../../../routing/runtime-replies.ts';
+import type { ObservedServer } from '../../../routing/router/runtime/runtime-replies.ts';
 import { alike } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
 import {

@@ -7,11 +7,11 @@
  * and pins to it stop counting before it loses that.
  */
 import { xxh32 } from '../../../protocol/xxh32.ts';
-import type { ObservedRouter } from '../../../routing/haproxy-router.ts';
+import type { ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import { slotCounts, type OwnerTable } from '../../../routing/owner-table.ts';
-import type { PublishedBackend } from '../../../routing/published-structure.ts';
-import { hasPins, type ServerSpec } from '../../../routing/router-spec.ts';
-import type { ConfiguredPeer, ObservedServer } from '../../../routing/runtime-replies.ts';
+import type { PublishedBackend } from '../../../routing/router/published-structure.ts';
+import { hasPins, type ServerSpec } from '../../../routing/router/config/router-spec.ts';
+import type { ConfiguredPeer, ObservedServer } from '../../../routing/router/runtime/runtime-replies.ts';
 import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
 
 /** One change of the running HAProxy. */

@@ -14,8 +14,8 @@ import {
   STRUCTURE_KEY,
   TABLE_KEY,
   type PublishedStructure,
-} from '../../../routing/published-structure.ts';
-import type { Certificate } from '../../../routing/certificate.ts';
+} from '../../../routing/router/published-structure.ts';
+import type { Certificate } from '../../../routing/router/certificate.ts';
 import { certificateOf, type TlsSecret } from '../objects/router-certificate.ts';
 import { endpointsOf, peersOf, type EndpointSlice } from './endpoint-slices.ts';
 import type { RouterSettings } from './router-settings.ts';

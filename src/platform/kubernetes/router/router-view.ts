@@ -1,7 +1,7 @@
 /** What a router sees of its application: what is published for it, where instances and other routers are. */
-import type { Certificate } from '../../../routing/certificate.ts';
+import type { Certificate } from '../../../routing/router/certificate.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
-import type { PublishedStructure } from '../../../routing/published-structure.ts';
+import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 
 export interface RouterView {
   readonly structure: PublishedStructure;

@@ -1,7 +1,7 @@
 /** Sends the clients of a router that ends elsewhere, while it goes on serving them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HaproxyRouter } from '../../../routing/haproxy-router.ts';
-import { RouterUnreachable } from '../../../routing/runtime-socket.ts';
+import type { HaproxyRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import { RouterUnreachable } from '../../../routing/router/runtime/runtime-socket.ts';
 import type { HaproxyProcess } from './haproxy-process.ts';
 
 const POLL = 200;

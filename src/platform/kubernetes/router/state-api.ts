@@ -4,7 +4,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { Hono } from 'hono';
-import { TOKEN_HEADER, type InstanceState, type RouterState } from '../../../routing/router-state.ts';
+import { TOKEN_HEADER, type InstanceState, type RouterState } from '../../../routing/router/router-state.ts';
 
 /** What a router can be asked. Each rejects while HAProxy does not answer. */
 export interface AskedRouter {

@@ -4,7 +4,7 @@
  * short while ago are cleared again, and now and then whatever no endpoint has. A pin to an instance that
  * only this router has not heard of is given time: it is cleared when two looks in a row found it.
  */
-import type { SharedPins } from '../../../routing/shared-pins.ts';
+import type { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
 
 /** How long after one look for unknown ids comes the next; ms. */
 const LOOK_EVERY = 30_000;

@@ -2,7 +2,7 @@
  * What a router remembers of owner tables: by which one HAProxy routes, which tells only its epoch, and since when
  * the newest one is known.
  */
-import type { ObservedRouter } from '../../../routing/haproxy-router.ts';
+import type { ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import type { RecalledView } from './router-view.ts';
 

@@ -2,13 +2,13 @@
  * What HAProxy starts from: script, maps, certificate and configuration. They are written before the running HAProxy is
  * changed, so that one that dies is started again with all of it.
  */
-import { checkConfig } from '../../../routing/check-config.ts';
-import { haproxyConfig } from '../../../routing/haproxy-config.ts';
-import type { HaproxyRouter, ObservedRouter } from '../../../routing/haproxy-router.ts';
-import { renewCertificate } from '../../../routing/renew-certificate.ts';
-import type { RouterFiles } from '../../../routing/router-files.ts';
-import type { RouterSpec } from '../../../routing/router-spec.ts';
-import { CommandRefused } from '../../../routing/runtime-socket.ts';
+import { checkConfig } from '../../../routing/router/check-config.ts';
+import { haproxyConfig } from '../../../routing/router/config/haproxy-config.ts';
+import type { HaproxyRouter, ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
+import { renewCertificate } from '../../../routing/router/renew-certificate.ts';
+import type { RouterFiles } from '../../../routing/router/router-files.ts';
+import type { RouterSpec } from '../../../routing/router/config/router-spec.ts';
+import { CommandRefused } from '../../../routing/router/runtime/runtime-socket.ts';
 import { requireProgram } from '../../programs.ts';
 import { freedIds } from './router-plan.ts';
 import type { RecalledView, RouterView } from './router-view.ts';

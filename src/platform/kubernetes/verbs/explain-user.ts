@@ -2,8 +2,8 @@
 import { UserError } from '../../../app/failure.ts';
 import type { App } from '../../../app/model.ts';
 import { explainKey, statefulServiceOf, type Explanation } from '../../../routing/explain.ts';
-import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/published-structure.ts';
-import { instanceState, pinState, TOKEN_HEADER } from '../../../routing/router-state.ts';
+import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
+import { instanceState, pinState, TOKEN_HEADER } from '../../../routing/router/router-state.ts';
 import { parseHistoryText } from '../../../routing/table-history.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { isForbidden, parseObject, refusal } from '../api/kube-error.ts';

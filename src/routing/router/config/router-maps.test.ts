@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { NOBODY, ownerOfSlot, type OwnerTable } from './owner-table.ts';
-import { SLOTS } from '../protocol/slot.ts';
+import { NOBODY, ownerOfSlot, type OwnerTable } from '../../owner-table.ts';
+import { SLOTS } from '../../../protocol/slot.ts';
 import { changesMap, EPOCH_ENTRY, epochInForce, ownerMap } from './router-maps.ts';
-import { inSoak } from '../../test/support/soak.ts';
+import { inSoak } from '../../../../test/support/soak.ts';
 
 const table = (epoch: number, owners: readonly string[], slots: ReadonlyMap<number, number>): OwnerTable => ({
   service: 'login',

@@ -1,5 +1,5 @@
 /** What a router is told: addresses, routes, services and their instances. */
-import type { UserKey } from '../app/model.ts';
+import type { UserKey } from '../../../app/model.ts';
 
 export interface RouterSpec {
   /** Told by the running router, so that it can be seen which configuration is in force. */

@@ -1,8 +1,8 @@
 /** The files that HAProxy's expressions look users up in: names and texts. */
 import { token } from './haproxy-words.ts';
-import { changedSlots, NOBODY } from './owner-table.ts';
-import { SLOTS } from '../protocol/slot.ts';
-import type { OwnerTable } from './owner-table.ts';
+import { changedSlots, NOBODY } from '../../owner-table.ts';
+import { SLOTS } from '../../../protocol/slot.ts';
+import type { OwnerTable } from '../../owner-table.ts';
 
 /** Slots that follow each other and have the same owner, by its place in the table; without `to`. */
 interface Stretch {

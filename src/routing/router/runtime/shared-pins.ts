@@ -4,9 +4,9 @@
  * instance that has gone, cleared here, comes back when another router that still has it serves its user.
  * So each router also has a list of instances whose pins no longer count, whoever teaches them.
  */
-import { token } from './haproxy-words.ts';
-import { RELEASED_TABLE, releasedCommand, releasedIds } from './released-instances.ts';
-import { freedFile } from './router-maps.ts';
+import { token } from '../config/haproxy-words.ts';
+import { RELEASED_TABLE, releasedCommand, releasedIds } from '../config/released-instances.ts';
+import { freedFile } from '../config/router-maps.ts';
 import {
   arePinsKnown,
   configuredPeers,
@@ -16,7 +16,7 @@ import {
   type ConfiguredPeer,
 } from './runtime-replies.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
-import { PINS_BACKEND, PINS_KNOWN_COMMAND } from './wait-for-pins.ts';
+import { PINS_BACKEND, PINS_KNOWN_COMMAND } from '../config/wait-for-pins.ts';
 
 /** Ids between two others, both excluded. */
 export interface IdRange {

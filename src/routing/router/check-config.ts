@@ -1,8 +1,8 @@
 /** Lets HAProxy itself judge a configuration file before it is put in force. */
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
-import { OperationError, UserError } from '../app/failure.ts';
-import { ALONE } from './haproxy-config.ts';
+import { OperationError, UserError } from '../../app/failure.ts';
+import { ALONE } from './config/haproxy-config.ts';
 
 /** A check parses the file and its maps: it takes a fraction of a second. */
 const CHECK_TIMEOUT_MS = 10_000;

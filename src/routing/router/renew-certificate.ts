@@ -1,7 +1,7 @@
 /** Puts another certificate in force in a running HAProxy, in its file as in its memory. */
-import type { HaproxyRouter } from './haproxy-router.ts';
+import type { HaproxyRouter } from './runtime/haproxy-router.ts';
 import type { RouterFiles } from './router-files.ts';
-import { CommandRefused } from './runtime-socket.ts';
+import { CommandRefused } from './runtime/runtime-socket.ts';
 
 /**
  * The file goes first, so that a HAProxy started from it is right at any moment.

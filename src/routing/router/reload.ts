@@ -1,8 +1,8 @@
 /** How a running HAProxy takes another configuration over, keeping connections and pins. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
-import type { HaproxyRouter } from './haproxy-router.ts';
-import { RouterUnreachable } from './runtime-socket.ts';
+import { OperationError } from '../../app/failure.ts';
+import type { HaproxyRouter } from './runtime/haproxy-router.ts';
+import { RouterUnreachable } from './runtime/runtime-socket.ts';
 
 /** How long a reload may take to be in force; ms. */
 const RELOAD_TIMEOUT = 15_000;

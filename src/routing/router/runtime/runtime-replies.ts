@@ -2,8 +2,8 @@
  * What HAProxy's answers on the runtime socket mean. Formats: HAProxy management guide, chapters 9.1
  * (CSV) and 9.3; columns are found by name, so later versions may add some.
  */
-import { isHeld } from './ended-sessions.ts';
-import { PINS_KNOWN_SERVER } from './wait-for-pins.ts';
+import { isHeld } from '../config/ended-sessions.ts';
+import { PINS_KNOWN_SERVER } from '../config/wait-for-pins.ts';
 
 /** A server as the running router sees it. */
 export interface ObservedServer {

@@ -1,6 +1,6 @@
 /** The users that a running router keeps at a server. */
-import { isHeld } from './ended-sessions.ts';
-import { token } from './haproxy-words.ts';
+import { isHeld } from '../config/ended-sessions.ts';
+import { token } from '../config/haproxy-words.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 
 /** One server, by the service and its number in the configuration. */

@@ -3,10 +3,10 @@
  * `structure` in a ConfigMap. Which servers there are is not part of it; routers see that for themselves.
  */
 import { z } from 'zod';
-import { OperationError } from '../app/failure.ts';
-import { type CopiedTable } from './hand-over/copied-table.ts';
-import { decodeStored } from './hand-over/stored-table.ts';
-import { decodeTable, type OwnerTable } from './owner-table.ts';
+import { OperationError } from '../../app/failure.ts';
+import { type CopiedTable } from '../hand-over/copied-table.ts';
+import { decodeStored } from '../hand-over/stored-table.ts';
+import { decodeTable, type OwnerTable } from '../owner-table.ts';
 
 /** Key of the ConfigMap's entry that holds the structure. */
 export const STRUCTURE_KEY = 'structure';

@@ -3,16 +3,16 @@
  * it finds things as they are to be. Servers added here vanish at a reload unless the configuration
  * file has them too: write the file first.
  */
-import { OperationError } from '../app/failure.ts';
-import { pinKey, serverParameters } from './haproxy-backend.ts';
-import { NO_ROUTE_BACKEND } from './haproxy-config.ts';
+import { OperationError } from '../../../app/failure.ts';
+import { pinKey, serverParameters } from '../config/haproxy-backend.ts';
+import { NO_ROUTE_BACKEND } from '../config/haproxy-config.ts';
 import { fullPins } from './full-pins.ts';
-import { address, token } from './haproxy-words.ts';
-import type { OwnerTable } from './owner-table.ts';
-import { END_BACKEND, END_COMMAND } from './router-end.ts';
-import { changesFile, EPOCH_ENTRY, epochInForce, mapFile } from './router-maps.ts';
-import type { ServerSpec } from './router-spec.ts';
-import { CERTIFICATE_FILE } from './router-tls.ts';
+import { address, token } from '../config/haproxy-words.ts';
+import type { OwnerTable } from '../../owner-table.ts';
+import { END_BACKEND, END_COMMAND } from '../config/router-end.ts';
+import { changesFile, EPOCH_ENTRY, epochInForce, mapFile } from '../config/router-maps.ts';
+import type { ServerSpec } from '../config/router-spec.ts';
+import { CERTIFICATE_FILE } from '../config/router-tls.ts';
 import {
   clientConnections,
   hasLearned,
@@ -28,7 +28,7 @@ import { clearPins, countPins } from './running-pins.ts';
 import { findServer, SERVER_QUESTIONS, serversByService } from './running-servers.ts';
 import { ServerRemoval } from './server-removal.ts';
 import { TablePublisher } from './table-publisher.ts';
-import { PINS_BACKEND } from './wait-for-pins.ts';
+import { PINS_BACKEND } from '../config/wait-for-pins.ts';
 
 export interface ObservedRouter {
   /** Which configuration is in force. */

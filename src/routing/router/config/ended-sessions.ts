@@ -5,8 +5,8 @@
  * HAProxy has no action that removes an entry of a stick table, and teaches no other router that one was removed. So
  * the entry stays and is marked, which is taught like the pin itself; the next session takes the mark away.
  */
-import type { UserKey } from '../app/model.ts';
-import { plain } from '../protocol/user-key.ts';
+import type { UserKey } from '../../../app/model.ts';
+import { plain } from '../../../protocol/user-key.ts';
 
 /** Variable that has the key of the user's pin, whether there is one or not. */
 export const PIN = 'txn.pin';

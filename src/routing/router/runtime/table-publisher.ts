@@ -5,9 +5,16 @@
  *
  * Whatever is between the two swaps of a whole table is told as the older epoch, and done again.
  */
-import { OperationError } from '../app/failure.ts';
-import type { OwnerTable } from './owner-table.ts';
-import { changesFile, changesMap, EPOCH_ENTRY, epochInForce, mapFile, ownerMap } from './router-maps.ts';
+import { OperationError } from '../../../app/failure.ts';
+import type { OwnerTable } from '../../owner-table.ts';
+import {
+  changesFile,
+  changesMap,
+  EPOCH_ENTRY,
+  epochInForce,
+  mapFile,
+  ownerMap,
+} from '../config/router-maps.ts';
 import { mapValue, preparedVersion } from './runtime-replies.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 

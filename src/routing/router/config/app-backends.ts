@@ -1,7 +1,7 @@
 /** What a router is told of the services of an application, without their instances. Pure. */
-import { defined } from '../app/defined.ts';
-import { listeningServices } from '../app/listening-services.ts';
-import type { App } from '../app/model.ts';
+import { defined } from '../../../app/defined.ts';
+import { listeningServices } from '../../../app/listening-services.ts';
+import type { App } from '../../../app/model.ts';
 import type { BackendSpec } from './router-spec.ts';
 
 /** Users of a service that hands sessions over follow the table, and have no pins. */

@@ -4,11 +4,11 @@
  */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { OwnerTable } from './owner-table.ts';
-import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './router-maps.ts';
-import { CERTIFICATE_FILE } from './router-tls.ts';
-import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './wait-for-instance.ts';
-import { PINS_SCRIPT, PINS_SCRIPT_FILE } from './wait-for-pins.ts';
+import type { OwnerTable } from '../owner-table.ts';
+import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
+import { CERTIFICATE_FILE } from './config/router-tls.ts';
+import { INSTANCE_SCRIPT, INSTANCE_SCRIPT_FILE } from './config/wait-for-instance.ts';
+import { PINS_SCRIPT, PINS_SCRIPT_FILE } from './config/wait-for-pins.ts';
 
 export class RouterFiles {
   readonly #folder: string;

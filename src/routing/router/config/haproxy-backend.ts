@@ -11,8 +11,8 @@ import { BEGINS, deletes, hasEnded, markLines, PIN, STORES_MARK } from './ended-
 import { address, quoted, token } from './haproxy-words.ts';
 import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
 import type { BackendSpec, RouterSpec, ServerSpec, StatefulSpec } from './router-spec.ts';
-import { xxh64 } from './tables/xxh64.ts';
-import { keyLines, keyNeeded } from '../protocol/user-key.ts';
+import { xxh64 } from '../../tables/xxh64.ts';
+import { keyLines, keyNeeded } from '../../../protocol/user-key.ts';
 import { HAS_SUCCESSOR } from './router-end.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
 import { PINS_KNOWN, WAIT_FOR_PINS } from './wait-for-pins.ts';

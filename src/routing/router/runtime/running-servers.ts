@@ -1,6 +1,6 @@
 /** The servers of a running router that stand for instances. */
-import { OperationError } from '../app/failure.ts';
-import { NEXT_WORKER } from './haproxy-backend.ts';
+import { OperationError } from '../../../app/failure.ts';
+import { NEXT_WORKER } from '../config/haproxy-backend.ts';
 import { observedServers, type ObservedServer } from './runtime-replies.ts';
 import type { RuntimeSocket } from './runtime-socket.ts';
 

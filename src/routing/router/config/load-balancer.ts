@@ -1,5 +1,5 @@
 /** What load balancers before the router need: a path that says whether it takes users, and connections that last. */
-import type { Router } from '../app/model.ts';
+import type { Router } from '../../../app/model.ts';
 import { STAYS } from './router-end.ts';
 
 /** Answered by the router itself, by HTTP too where users are sent to HTTPS. */
