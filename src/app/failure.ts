@@ -1,5 +1,5 @@
 /**
- * The two kinds of failure that every caller tells apart: what the user can mend in the file, the
+ * The two kinds of failure that every caller tells apart: what the user can correct in the file, the
  * arguments or the machine's set-up (exit code 2), and what went wrong while doing the right thing
  * (exit code 1). The CLI maps them in one place.
  */

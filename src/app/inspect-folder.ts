@@ -91,9 +91,9 @@ async function readJson(file: string): Promise<object> {
     const content: unknown = JSON.parse(await readFile(file, 'utf8'));
     if (typeof content === 'object' && content !== null) return content;
   } catch (cause) {
-    throw new UserError(`${file} cannot be read as JSON. Mend it first.`, { cause });
+    throw new UserError(`${file} cannot be read as JSON. Correct it first.`, { cause });
   }
-  throw new UserError(`${file} is no JSON object. Mend it first.`);
+  throw new UserError(`${file} is no JSON object. Correct it first.`);
 }
 
 async function migrationFoldersIn(root: string): Promise<string[]> {

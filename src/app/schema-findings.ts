@@ -96,7 +96,7 @@ function mayBeSecret(path: readonly string[]): boolean {
   return (top === 'services' && third === 'env') || (top === 'database' && second === 'url');
 }
 
-/** Whether `finding` would go away if the wrong key `cause` were mended. */
+/** Whether `finding` would go away if the wrong key `cause` were corrected. */
 function follows(finding: Finding, cause: Finding): boolean {
   if (finding.part === 'key') return false;
   const parent = cause.path.slice(0, -1);

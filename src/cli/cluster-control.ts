@@ -5,8 +5,8 @@
 import { UserError } from '../app/failure.ts';
 import type { App } from '../app/model.ts';
 import { appFromData } from '../app/parse.ts';
-import type { ApplicationControl, ShownStatus, UserQuestion } from '../controller/control.ts';
-import type { Explanation } from '../routing/explain.ts';
+import type { ApplicationControl, ShownStatus } from '../controller/control.ts';
+import type { Explanation, UserQuestion } from '../routing/explain.ts';
 import { KubeUnreachable } from '../platform/kubernetes/api/kube-error.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { changeApp, readApp } from '../platform/kubernetes/verbs/app-access.ts';
@@ -83,7 +83,7 @@ export class ClusterControl implements ApplicationControl {
     const { client, ref } = this.#place;
     const { object } = await this.#read();
     changeable(object);
-    const failed = await retryMigrations(client, ref);
+    const failed = await retryMigrations(client, ref, Date.now());
     const heldSince = appCondition(object, 'Stalled')?.lastTransitionTime;
     if (failed > 0 && heldSince !== undefined) this.#asked = { heldSince };
     return this.status();
@@ -93,11 +93,7 @@ export class ClusterControl implements ApplicationControl {
     const { client, ref } = this.#place;
     const object = await readApp(client, ref);
     const instances = statusOfApp(object).services.flatMap((service) => service.instances);
-    const leaving = instances.flatMap(({ id, state, leaveBy }): [string, number][] =>
-      state === 'leaving' && leaveBy !== undefined ? [[id, Math.max(0, leaveBy - Date.now())]] : [],
-    );
-    const leavesIn = Object.fromEntries(leaving);
-    return explainUser(client, ref, appFromData(object.spec), { ...question, leavesIn });
+    return explainUser(client, ref, appFromData(object.spec), { ...question, instances });
   }
 }
 

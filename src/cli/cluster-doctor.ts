@@ -25,7 +25,7 @@ async function fileFinding(
     return { app: undefined, finding: { check, ok: options.app === undefined, found: location.message } };
   const read = await loadClusterFile(location.file, cwd).catch(userError);
   if (read instanceof UserError)
-    return { app: undefined, finding: { check, ok: false, found: read.message, remedy: 'mend the file' } };
+    return { app: undefined, finding: { check, ok: false, found: read.message, remedy: 'correct the file' } };
   return { app: read.app, finding: { check, ok: true, found: location.file } };
 }
 

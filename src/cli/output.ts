@@ -2,7 +2,7 @@
 import type { ShownStatus } from '../controller/control.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** Exit codes: what failed although it was asked for correctly, and what the user can mend. */
+/** Exit codes: what failed although it was asked for correctly, and what the user can correct. */
 export const EXIT_FAILED = 1;
 export const EXIT_USER = 2;
 /** Of `controller`: another one runs the application already. */

@@ -77,7 +77,7 @@ export async function runApplication(place: ApplicationPlace): Promise<RunningAp
   if (machine === undefined) return undefined;
   try {
     const controller = new Controller(machine.platform, fileSettings(place.state));
-    await controller.open();
+    await controller.wishes.open();
     // As in a running application, an `up` tries at once whatever failed before it.
     await machine.platform.tryAgain();
     await controller.want(app);
@@ -98,7 +98,7 @@ export async function planApplication(
   if (machine === undefined) return undefined;
   try {
     const controller = new Controller(machine.platform, fileSettings(place.state));
-    await controller.open();
+    await controller.wishes.open();
     return await controller.preview(app);
   } finally {
     await machine.release();
@@ -181,8 +181,8 @@ function controlOf({ controller, machine, place }: Parts, end: RunningApplicatio
     pace: PACE,
     status: async (detail) => (detail === 'full' ? controller.fullStatus() : controller.status()),
     explain: (question) => controller.explain(question),
-    scale: (counts) => statusAfter(controller.scale(counts)),
-    restart: (service) => statusAfter(controller.restart(service)),
+    scale: (counts) => statusAfter(controller.wishes.scale(counts)),
+    restart: (service) => statusAfter(controller.wishes.restart(service)),
     migrate: () => statusAfter(wantFile()),
     apply: (shell) => statusAfter(wantFile(shell)),
     async preview(shell) {

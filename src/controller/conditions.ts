@@ -50,7 +50,7 @@ function unready(waits: string, paused: boolean): Words {
   return paused ? ['Paused', `paused: nothing is changed. ${waits}`] : ['Progressing', waits];
 }
 
-/** Something that waiting will not mend. */
+/** Something that waiting will not correct. */
 function stalledBy({ status, problem, lacksSecret, refused, stuck, denied }: RoundResult): Words | undefined {
   const remedy =
     lacksSecret === true ? 'Make the Secret with all that it needs, or change the spec' : 'Change the spec';
@@ -60,7 +60,7 @@ function stalledBy({ status, problem, lacksSecret, refused, stuck, denied }: Rou
     return [
       'MigrationFailed',
       `${status.migrations.problem ?? 'a migration failed'}\n` +
-        'New instances wait, running ones go on. Mend the migration and deploy it, or try again: holdfast migrate run',
+        'New instances wait, running ones go on. Correct the migration and deploy it, or try again: holdfast migrate run',
     ];
   if (denied !== undefined)
     return ['Denied', `${denied}\nThe cluster does not take it, so it is left out; everything else goes on.`];

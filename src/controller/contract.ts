@@ -25,7 +25,8 @@ export interface ContractFacts {
   readonly observed: Observation;
 }
 
-const REMEDY = 'Everything goes on as it is. Mend the file and deploy it, or try again: holdfast migrate run';
+const REMEDY =
+  'Everything goes on as it is. Correct the file and deploy it, or try again: holdfast migrate run';
 
 /** Undefined where there is none, or whether there is one is not known yet. */
 export function contractStatus(facts: ContractFacts): ContractStatus | undefined {
@@ -120,7 +121,7 @@ export function announcedContract(wanted: Prepared, inForce: Prepared | undefine
 
 /**
  * Why the next set of files has to wait: it may build on the contract of the release in force, which will come by
- * itself. A release that does not get ready, or whose contract failed, is not waited for: the next one may mend it.
+ * itself. A release that does not get ready, or whose contract failed, is not waited for: the next one may correct it.
  */
 export function waitsForContract(facts: ContractFacts): string | undefined {
   const { wanted, inForce } = facts.desired;

@@ -1,18 +1,9 @@
 /** What can be asked of an application that runs, and of it alone: by the verbs, by a page, by other programs. */
-import type { Explanation } from '../routing/explain.ts';
+import type { Explanation, UserQuestion } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
 import type { Status } from './status.ts';
 
-/** A question about a user. */
-export interface UserQuestion {
-  readonly key: string;
-  /** Needed when more than one service keeps sessions. */
-  readonly service: string | undefined;
-  /** Instances that are added (`+1`) or removed (`-login-2`), if that is asked too. */
-  readonly changes: readonly string[];
-}
-
-/** A status and, on a cluster, what stands in the way of everything and has to be mended by somebody. */
+/** A status and, on a cluster, what stands in the way of everything and has to be corrected by somebody. */
 export interface ShownStatus extends Status {
   readonly problem?: string;
 }

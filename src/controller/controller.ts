@@ -1,9 +1,8 @@
 /**
- * The controller: observe, plan, apply, over and over. It is level-based: each round looks at how things
- * are and does what is due, so it can be killed at any moment and started again. What must outlive it is
- * in the settings and with the platform.
+ * The controller of a machine works in rounds: it observes, plans, and begins the steps that are due. A round depends only
+ * on what it observes, so the controller can be killed at any moment and started again. The settings and the platform keep
+ * everything that the next controller needs.
  */
-import { defined } from '../app/defined.ts';
 import { messageOf, UserError } from '../app/failure.ts';
 import type { App } from '../app/model.ts';
 import type { Observation } from '../platform/observation.ts';
@@ -11,42 +10,32 @@ import {
   PreparationOutdated,
   type Platform,
   type Prepared,
-  type Settings,
   type SettingsStore,
 } from '../platform/platform.ts';
 import { describeStep, partOf, type AdmitStep, type MachineStep } from '../platform/step.ts';
-import { askedService, requireWithinBounds } from '../scaling/asked-service.ts';
-import type { Explanation } from '../routing/explain.ts';
+import type { Explanation, UserQuestion } from '../routing/explain.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import { closedWay } from './contract.ts';
-import type { UserQuestion } from './control.ts';
-import type { Desired } from './desired.ts';
 import { explainedUser } from './explained-user.ts';
 import { changesBetween, type ControllerEvent } from './events.ts';
 import { firstSteps } from './first-steps.ts';
-import { keptScale } from './kept-scale.ts';
 import { withUsers } from './known-users.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { PartsAtWork } from './parts-at-work.ts';
 import { Pause } from './pause.ts';
 import { isSettled, MACHINE_PHASES, plan, type NamedPhasePlan } from './plan.ts';
 import { statusOf, withPins, type Status } from './status.ts';
+import { Wishes, type MachineDesired } from './wishes.ts';
 
-/** Pauses between rounds in ms, when nothing asks for one: while things change, and at rest. */
+/** The longest pause between two rounds while things change, and at rest; ms. */
 const BUSY_INTERVAL = 100;
 const IDLE_INTERVAL = 2_000;
 /** How long after the last change rounds stay frequent; ms. */
 const BUSY_FOR = 5_000;
 
-/** A wish may change while it is planned for, and a step is for what it was planned for. */
-interface Planned<P> {
-  readonly wanted: P;
-  readonly inForce: P | undefined;
-}
-
 export class Controller<P extends Prepared> {
+  readonly wishes: Wishes<P>;
   readonly #platform: Platform<P>;
-  readonly #store: SettingsStore;
   readonly #listeners = new Set<(event: ControllerEvent) => void>();
   readonly #pause = new Pause();
   readonly #scaling = new LoadScaling();
@@ -54,12 +43,6 @@ export class Controller<P extends Prepared> {
     failed: (part, error) => this.#failed(part, error),
     ended: () => this.#pause.end(),
   });
-  #settings: Settings = { scale: {}, restarts: {} };
-  #turn: Promise<void> = Promise.resolve();
-  /** What the last plan is for. */
-  #planned: Planned<P> | undefined;
-  #wanted: P | undefined;
-  #inForce: P | undefined;
   #observed: Observation | undefined;
   #phases: readonly NamedPhasePlan<AdmitStep | MachineStep>[] = [];
   #lastChange = 0;
@@ -67,73 +50,26 @@ export class Controller<P extends Prepared> {
 
   constructor(platform: Platform<P>, store: SettingsStore) {
     this.#platform = platform;
-    this.#store = store;
+    this.wishes = new Wishes(platform, store, () => this.#pause.end());
   }
 
-  /** Takes up what was in force. Call once, before anything else. */
-  async open(): Promise<void> {
-    this.#settings = await this.#store.load();
-    const { inForce, restarts, contract } = this.#settings;
-    if (inForce === undefined) return;
-    try {
-      this.#inForce = await this.#platform.prepare(inForce, restarts, { contract });
-    } catch (error) {
-      // What was in force needs something that is gone; the file decides alone, and says if it needs it too.
-      if (!(error instanceof UserError)) throw error;
-    }
-  }
-
-  /** Makes an application the wanted one. @throws UserError when it can't be had; then nothing changes. */
+  /** Makes an application the wanted one. @throws UserError when that is not possible; then nothing changes. */
   async want(app: App): Promise<void> {
-    await this.#inTurn(async () => {
-      const wanted = await this.#platform.prepare(app, this.#settings.restarts);
-      this.#requireWay(wanted);
-      await this.#forgetScale(app);
-      this.#wanted = wanted;
+    await this.wishes.want(app, (wanted) => {
+      const [desired, observed] = [this.wishes.desired, this.#observed];
+      const closed = desired && observed && closedWay(wanted, { desired, observed });
+      if (closed !== undefined) throw new UserError(closed);
     });
-  }
-
-  /** Sets numbers of instances by service: all of them, or none when one is not possible. */
-  async scale(counts: Readonly<Record<string, number>>): Promise<void> {
-    await this.#inTurn(async () => {
-      for (const [service, count] of Object.entries(counts))
-        requireWithinBounds(this.#known().app, service, count);
-      await this.#saveSettings({ ...this.#settings, scale: { ...this.#settings.scale, ...counts } });
-    });
-  }
-
-  #requireWay(wanted: P): void {
-    const desired = this.#desired();
-    if (desired === undefined || this.#observed === undefined) return;
-    const closed = closedWay(wanted, { desired, observed: this.#observed });
-    if (closed !== undefined) throw new UserError(closed);
-  }
-
-  /** Replaces every instance of a service by a new one, a new one first. */
-  async restart(service: string): Promise<void> {
-    await this.#inTurn(async () => {
-      const { name } = askedService(this.#known().app, service);
-      const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
-      const wanted = await this.#platform.prepare(this.#known().app, restarts);
-      const inForce = this.#inForce && (await this.#prepareAgain(this.#inForce, restarts));
-      await this.#saveSettings({ ...this.#settings, restarts });
-      this.#wanted = wanted;
-      this.#inForce = inForce;
-    });
-  }
-
-  #prepareAgain(prepared: P, restarts: Settings['restarts']): Promise<P> {
-    return this.#platform.prepare(prepared.app, restarts, { contract: prepared.contract, prepared });
   }
 
   /** Who owns this user and why. @throws UserError for a service that keeps no sessions. */
   async explain(question: UserQuestion): Promise<Explanation> {
-    const { app } = this.#known();
+    const { app } = this.wishes;
     return explainedUser(question, { app, platform: this.#platform, observed: this.#observed });
   }
 
   status(): Status | undefined {
-    const desired = this.#desired();
+    const { desired } = this.wishes;
     if (desired === undefined || this.#observed === undefined) return undefined;
     const tables = this.#platform.tables();
     const atWork = this.#atWork.parts.some((part) => part !== 'contract');
@@ -141,7 +77,7 @@ export class Controller<P extends Prepared> {
     return statusOf({ desired, observed: this.#observed, phases: this.#phases, tables, history, atWork });
   }
 
-  /** With the users that the router keeps at instances: to count them, it goes through all that it knows. */
+  /** The status with the number of pinned users. This is slower, because the router reads all pins to count them. */
   async fullStatus(): Promise<Status | undefined> {
     const status = this.status();
     if (status?.router.state !== 'ready') return status;
@@ -150,7 +86,7 @@ export class Controller<P extends Prepared> {
     return withPins(status, Object.fromEntries(await Promise.all(counts)));
   }
 
-  /** By instance. Of a router that does not answer just now nothing is known: everything else goes on. */
+  /** Pinned users by instance; empty while the router does not answer. */
   async #usersOf(service: string): Promise<Readonly<Record<string, number>>> {
     return this.#platform.pinsOf(service).catch(() => ({}));
   }
@@ -160,16 +96,15 @@ export class Controller<P extends Prepared> {
     return () => this.#listeners.delete(listener);
   }
 
-  /** What would be done first for an application as things are now, without doing any of it. */
+  /** The first steps that an application would need now. Nothing is carried out. */
   async preview(app: App): Promise<readonly NamedPhasePlan[]> {
-    const wanted = await this.#platform.prepare(app, this.#settings.restarts);
-    // A controller at work has just looked; looking for another application would disturb that.
-    const observed = this.#observed ?? (await this.#platform.observe(wanted, this.#inForce));
-    const desired = { wanted, scale: this.#settings.scale, ...defined({ inForce: this.#inForce }) };
+    const desired = this.wishes.desiredWith(await this.wishes.prepare(app));
+    // An observation for another application would disturb a controller that is at work, so its last one is used.
+    const observed = this.#observed ?? (await this.#platform.observe(desired.wanted, desired.inForce));
     return firstSteps({ desired, observed, tables: this.#platform.tables() });
   }
 
-  /** Resolves once a round that begins after this call has planned, so that `status` knows of what was asked. */
+  /** Resolves once a round that begins after this call has planned, so that `status` shows the last change. */
   async nextRound(): Promise<void> {
     const done = new Promise<void>((resolve) => this.#roundWaiters.push(resolve));
     this.#pause.end();
@@ -196,109 +131,47 @@ export class Controller<P extends Prepared> {
     const waiters = this.#roundWaiters.splice(0);
     this.#atWork.observe();
     try {
-      await this.#look();
-      const planned = this.#planned;
-      if (planned !== undefined)
-        for (const step of this.#phases.flatMap((phase) => phase.steps)) this.#begin(step, planned);
+      // The user may change a wish during the round. The steps are for the wish that they were planned for.
+      const { desired } = this.wishes;
+      if (desired !== undefined) await this.#planAndBegin(desired);
     } catch (error) {
       this.#emit('application', 'problem', messageOf(error));
     }
     for (const resolve of waiters) resolve();
   }
 
-  async #look(): Promise<void> {
-    const [wanted, inForce, desired] = [this.#wanted, this.#inForce, this.#desired()];
-    if (wanted === undefined || desired === undefined) return;
-    const seen = await this.#platform.observe(wanted, inForce);
+  async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
+    const seen = await this.#platform.observe(desired.wanted, desired.inForce);
     const observed = await withUsers(seen, desired, (service) => this.#usersOf(service));
-    this.#planned = { wanted, inForce };
     for (const event of changesBetween(this.#observed, observed)) this.#tell(event);
     this.#observed = observed;
     this.#phases = plan(MACHINE_PHASES, { desired, observed, tables: this.#platform.tables() });
     this.#scaleByLoad(desired, observed);
+    for (const step of this.#phases.flatMap((phase) => phase.steps)) this.#begin(step, desired);
   }
 
-  #scaleByLoad(desired: Desired, observed: Observation): void {
+  #scaleByLoad(desired: MachineDesired<P>, observed: Observation): void {
     for (const [service, { count, reason }] of Object.entries(this.#scaling.follow(desired, observed))) {
-      this.#emit(service, 'step', `have ${count} instances: ${reason}`);
-      // Not waited for: a file that is being looked at may take a while.
-      void this.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
+      this.#emit(service, 'step', describeStep({ kind: 'scale-service', service, count, reason }));
+      // The round does not wait for this, because a new file may be being prepared, which takes a while.
+      void this.wishes.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
     }
   }
 
   /** Starts a step, unless one of the same part is under way or has just failed. */
-  #begin(step: AdmitStep | MachineStep, planned: Planned<P>): void {
+  #begin(step: AdmitStep | MachineStep, { wanted, inForce }: MachineDesired<P>): void {
     const part = partOf(step);
     if (!this.#atWork.mayBegin(part)) return;
     this.#emit(part, 'step', describeStep(step));
-    const { wanted, inForce } = planned;
     this.#atWork.begin(part, () =>
-      step.kind === 'admit' ? this.#admit(wanted) : this.#platform.apply(step, wanted, inForce),
+      step.kind === 'admit' ? this.wishes.admit(wanted) : this.#platform.apply(step, wanted, inForce),
     );
   }
 
   async #failed(part: string, error: unknown): Promise<void> {
     this.#emit(part, 'problem', messageOf(error));
-    if (error instanceof PreparationOutdated) await this.#renew(part);
-  }
-
-  /** Prepares anew what is wanted and what is in force. What can't be had is told, and stays as it was. */
-  async #renew(part: string): Promise<void> {
-    const { restarts } = this.#settings;
-    const renewed = this.#inTurn(async () => {
-      const inForce = this.#inForce && (await this.#prepareAgain(this.#inForce, restarts));
-      const wanted = this.#wanted && (await this.#platform.prepare(this.#wanted.app, restarts));
-      [this.#inForce, this.#wanted] = [inForce, wanted];
-    });
-    await renewed.catch((error: unknown) => this.#emit(part, 'problem', messageOf(error)));
-  }
-
-  /** Another wish may have come since: its own migrations have to be looked at first. */
-  async #admit(wanted: P): Promise<void> {
-    await this.#inTurn(async () => {
-      if (this.#wanted !== wanted) return;
-      const { contract: _, ...settings } = this.#settings;
-      await this.#saveSettings({
-        ...settings,
-        inForce: wanted.app,
-        ...defined({ contract: wanted.contract }),
-      });
-      this.#inForce = wanted;
-    });
-  }
-
-  async #forgetScale(app: App): Promise<void> {
-    const scale = keptScale(this.#settings, app);
-    if (Object.keys(scale).length !== Object.keys(this.#settings.scale).length)
-      await this.#saveSettings({ ...this.#settings, scale });
-  }
-
-  async #saveSettings(settings: Settings): Promise<void> {
-    await this.#store.save(settings);
-    this.#settings = settings;
-  }
-
-  /** Wishes are taken one after the other: each builds on what the one before has left. */
-  async #inTurn(work: () => Promise<void>): Promise<void> {
-    const done = this.#turn.then(work);
-    this.#turn = done.catch(() => undefined);
-    await done;
-    this.#pause.end();
-  }
-
-  #desired(): Desired | undefined {
-    if (this.#wanted === undefined) return undefined;
-    return {
-      wanted: this.#wanted,
-      scale: this.#settings.scale,
-      ...defined({ inForce: this.#inForce }),
-    };
-  }
-
-  #known(): P {
-    if (this.#wanted === undefined)
-      throw new UserError('the application is still starting; try again in a moment');
-    return this.#wanted;
+    if (!(error instanceof PreparationOutdated)) return;
+    await this.wishes.renew().catch((cause: unknown) => this.#emit(part, 'problem', messageOf(cause)));
   }
 
   #emit(part: string, kind: ControllerEvent['kind'], text: string): void {

@@ -1,11 +1,16 @@
 /** Who owns a user and why, from what is known of the running application. */
-import { UserError } from '../app/failure.ts';
 import type { App } from '../app/model.ts';
 import type { Observation } from '../platform/observation.ts';
 import type { Platform, Prepared } from '../platform/platform.ts';
-import { explainKey, statefulServiceOf, type Explanation } from '../routing/explain.ts';
+import {
+  explainKey,
+  leavesIn,
+  requireTable,
+  statefulServiceOf,
+  type Explanation,
+  type UserQuestion,
+} from '../routing/explain.ts';
 import { isCopied } from '../routing/hand-over/copied-table.ts';
-import type { UserQuestion } from './control.ts';
 
 export interface Known<P extends Prepared> {
   readonly app: App;
@@ -19,24 +24,17 @@ export async function explainedUser<P extends Prepared>(
   { app, platform, observed }: Known<P>,
 ): Promise<Explanation> {
   const name = statefulServiceOf(app, service);
-  const table = platform.tables()[name];
-  if (table === undefined)
-    throw new UserError(`${name} has no owners yet: none of its instances has been ready`);
+  const table = requireTable(name, platform.tables()[name]);
   const pin = await platform.pinOf(name, key);
   const users = (): Promise<Readonly<Record<string, number>>> | Readonly<Record<string, number>> =>
     isCopied(table) ? sessionsOf(name, observed) : platform.pinsOf(name);
   return explainKey(table, key, {
     pin,
-    leavesIn: leavesIn(pin, observed),
+    leavesIn: leavesIn(pin, observed?.instances ?? [], Date.now()),
     history: platform.history(name),
     changes,
     users: changes.length === 0 ? {} : await users(),
   });
-}
-
-function leavesIn(id: string | undefined, observed: Observation | undefined): number | undefined {
-  const leaving = observed?.instances.find((one) => one.id === id && one.state === 'leaving');
-  return leaving?.leaveBy === undefined ? undefined : Math.max(0, leaving.leaveBy - Date.now());
 }
 
 /** By instance, as those that hand sessions over say themselves. */

@@ -123,6 +123,12 @@ test('services that the file no longer names are ended', () => {
   assert.deepEqual(steps, ['stop-instance mail-1', 'forget-instance mail-2']);
 });
 
+test('a server that a killed controller has only half added is opened, also of a service with sessions', () => {
+  const router = routerWith({ login: [{ ...server('login-1', 20_001), draining: true }] });
+  const half = observation({ router, instances: [instance('login', 1, 'ready', { port: 20_001 })] });
+  assert.ok(kinds(input(half)).includes('undrain-instance login-1'));
+});
+
 test('an instance that came back under its name is taken out of the router first', () => {
   const router = routerWith({ login: [server('login-1', 20_001)] });
   const back = observation({ router, instances: [instance('login', 1, 'ready', { port: 29_999 })] });

@@ -142,7 +142,7 @@ export function statusOf(input: StatusInput): Status {
   };
 }
 
-/** Something is wrong that waiting alone will hardly mend. */
+/** Something is wrong that waiting alone will hardly correct. */
 function hasFailed({ desired, observed }: StatusInput): boolean {
   return (
     observed.migrations.state === 'held' ||

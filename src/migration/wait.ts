@@ -17,7 +17,7 @@ export interface MigrationWait {
   readonly signal: AbortSignal;
   /** Hears of a failed migration once, and again when it fails otherwise. */
   readonly waiting: ReportWait;
-  /** Waits on when a migration has failed: somebody mends it, and whoever waits need not begin anew. */
+  /** Waits on when a migration has failed: somebody corrects it, and whoever waits need not begin anew. */
   readonly throughFailures?: boolean;
 }
 

@@ -110,3 +110,34 @@ function reasonOf(table: OwnerTable, slot: number, { pin, leavesIn }: Known): st
   if (pin === owner) return `${byTable}, and the user has a session there`;
   return `the user has a session at ${pin} and stays there until it is idle; ${byTable}`;
 }
+
+/** A question about a user. */
+export interface UserQuestion {
+  readonly key: string;
+  /** Needed when more than one service keeps sessions. */
+  readonly service: string | undefined;
+  /** Instances that are added (`+1`) or removed (`-login-2`), if that is asked too. */
+  readonly changes: readonly string[];
+}
+
+/** @throws UserError while the service has no table */
+export function requireTable(service: string, table: OwnerTable | undefined): OwnerTable {
+  if (table !== undefined) return table;
+  throw new UserError(`${service} has no owners yet: none of its instances has been ready`);
+}
+
+export interface KnownInstance {
+  readonly id: string;
+  readonly state: string;
+  readonly leaveBy?: number;
+}
+
+/** How much longer an instance that leaves may keep its users; ms. */
+export function leavesIn(
+  id: string | undefined,
+  instances: readonly KnownInstance[],
+  now: number,
+): number | undefined {
+  const { leaveBy } = instances.find((one) => one.id === id && one.state === 'leaving') ?? {};
+  return leaveBy === undefined ? undefined : Math.max(0, leaveBy - now);
+}

@@ -92,3 +92,8 @@ const IN_WORDS: Readonly<Record<keyof InstanceLoad, (amount: number) => string>>
   requests: (number) => `${number < 10 ? Number(number.toFixed(1)) : Math.round(number)} requests a second`,
   sessions: (number) => `${number} sessions`,
 };
+
+/** Whether the number of instances follows users that only the router can count, by their pins. */
+export function followsPins({ instances, stateful }: Service): boolean {
+  return instances.sessions !== undefined && stateful?.handoff === false;
+}

@@ -3,10 +3,10 @@ export {
   createSessions,
   sessionsFromEnvironment,
   type SessionHandler,
-  type SessionOptions,
   type SessionUpgradeHandler,
   type Sessions,
   type UserSession,
 } from './sessions.ts';
 export { settingsFrom, type Participation, type SessionSettings } from './settings.ts';
 export { SessionUnavailableError } from './unavailable.ts';
+export type { SessionOptions } from './value-format.ts';

@@ -6,7 +6,6 @@ import { once } from 'node:events';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { OperationError, UserError } from '../app/failure.ts';
 import type { CarriedSession } from './carried.ts';
 import { Guard } from './guard.ts';
 import { createInstanceServer } from './instance-server.ts';
@@ -16,22 +15,14 @@ import { settingsFrom, type SessionSettings } from './settings.ts';
 import { slotOf } from '../protocol/slot.ts';
 import { WAIT_MS } from './timing.ts';
 import { SessionUnavailableError } from './unavailable.ts';
+import { formatOf, toText, upgraded, type Format, type SessionOptions } from './value-format.ts';
 
-/** The longest value, in characters of JSON. */
-const VALUE_CHARACTERS = 8 * 1024 * 1024;
 /** How often a leaving instance looks whether it may end, in ms. */
 const LEAVING_MS = 100;
 /** How long an instance that was told to end waits at most for another one to take what it alone has. */
 const LAST_MS = 10 * 60_000;
 /** No request of a user for so long means that the routers send none any more. */
 const QUIET_MS = 500;
-
-export interface SessionOptions<Value> {
-  /** Of the values; a whole number from 1 on, one more with each change of their form. */
-  readonly formatVersion?: number;
-  /** Makes a value of this version from one of an older version. Needed from version 2 on. */
-  readonly upgrade?: (value: unknown, from: number) => Value;
-}
 
 /** The session of one user. */
 export interface UserSession<Value> {
@@ -65,21 +56,7 @@ export function createSessions<Value>(
   options: SessionOptions<Value>,
   settings: SessionSettings,
 ): Sessions<Value> {
-  const { formatVersion = 1, upgrade } = options;
-  if (!Number.isSafeInteger(formatVersion) || formatVersion < 1) {
-    throw new UserError('formatVersion of the sessions must be a whole number from 1 on');
-  }
-  if (formatVersion > 1 && upgrade === undefined) {
-    throw new UserError(
-      `formatVersion ${formatVersion} of the sessions needs upgrade, for values of older versions`,
-    );
-  }
-  return new Sessions({ formatVersion, upgrade }, settings);
-}
-
-interface Format<Value> {
-  readonly formatVersion: number;
-  readonly upgrade: ((value: unknown, from: number) => Value) | undefined;
+  return new Sessions(formatOf(options), settings);
 }
 
 export class Sessions<Value> {
@@ -109,7 +86,7 @@ export class Sessions<Value> {
       this.ready = Promise.resolve();
       return;
     }
-    const upgrade = (session: CarriedSession): CarriedSession => this.#upgraded(session);
+    const upgrade = (session: CarriedSession): CarriedSession => upgraded(session, format);
     this.#server = createInstanceServer({ instance, token, formatVersion, upgrade });
     // The server alone keeps the process from ending, until the instance has left.
     this.#server.on('connection', (socket) => socket.unref());
@@ -240,7 +217,9 @@ export class Sessions<Value> {
     if (session === undefined) return undefined;
     const { formatVersion, text } = session;
     if (formatVersion === this.#format.formatVersion) return text;
-    return this.#upgraded({ slot, key: user, text, formatVersion, unused: 0 }, true).text;
+    if (formatVersion > this.#format.formatVersion)
+      throw new SessionUnavailableError('the session was written by a newer version');
+    return upgraded({ slot, key: user, text, formatVersion, unused: 0 }, this.#format).text;
   }
 
   #write(slot: number, user: string, text: string | undefined): number | undefined {
@@ -267,25 +246,6 @@ export class Sessions<Value> {
       'unknown',
     );
   }
-
-  /** @param isNeeded there is nobody to keep a newer one for */
-  #upgraded(session: CarriedSession, isNeeded = false): CarriedSession {
-    const { formatVersion, upgrade } = this.#format;
-    if (session.formatVersion === formatVersion) return session;
-    if (session.formatVersion > formatVersion) {
-      if (!isNeeded) return session;
-      throw new SessionUnavailableError('the session was written by a newer version');
-    }
-    try {
-      const value = upgrade?.(JSON.parse(session.text), session.formatVersion);
-      return { ...session, formatVersion, text: toText(value) };
-    } catch (cause) {
-      throw new OperationError(
-        `A session of format ${session.formatVersion} cannot be upgraded to format ${formatVersion}`,
-        { cause },
-      );
-    }
-  }
 }
 
 const UNAVAILABLE = {
@@ -293,14 +253,3 @@ const UNAVAILABLE = {
   late: 'the session could not be reached in time',
   full: 'too many wait for their sessions',
 } as const;
-
-function toText(value: unknown): string {
-  const text: unknown = JSON.stringify(value);
-  if (typeof text !== 'string' || value instanceof Promise) {
-    throw new UserError('A session must be a JSON value; undefined from update, or delete, ends it');
-  }
-  if (text.length > VALUE_CHARACTERS) {
-    throw new UserError(`A session must not have more than ${VALUE_CHARACTERS} characters of JSON`);
-  }
-  return text;
-}

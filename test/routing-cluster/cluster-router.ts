@@ -10,7 +10,7 @@ import { RuntimeSocket } from '../../src/routing/router/runtime/runtime-socket.t
 import { APP, type FakeApi } from './fake-api.ts';
 
 export const TOKEN = 'internal';
-/** One that another has just been started for waits 5 s for that one, see `untilPinsSurvive`. */
+/** One that another has just been started for waits 5 s for that one, see `RouterChanges.mayReload`. */
 const READY_WITHIN_MS = 120_000;
 
 export interface RouterAt {

@@ -7,7 +7,7 @@ import type {
   WatchObjects,
 } from '../../src/platform/kubernetes/router/router-source.ts';
 import { encodeTable, type OwnerTable } from '../../src/routing/owner-table.ts';
-import { encodeStructure, type PublishedStructure } from '../../src/routing/router/published-structure.ts';
+import type { PublishedStructure } from '../../src/routing/router/published-structure.ts';
 
 export const APP = 'shop';
 
@@ -99,7 +99,7 @@ function isChosen({ kind, metadata }: KubeObject, { type, fieldSelector }: Watch
 }
 
 export function structureMap(structure: PublishedStructure): KubeObject {
-  return configMap(`${APP}-routing`, { structure: encodeStructure(structure) });
+  return configMap(`${APP}-routing`, { structure: JSON.stringify(structure) });
 }
 
 export function ownersMap(table: OwnerTable): KubeObject {

@@ -5,13 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { UserError } from '../../src/app/failure.ts';
-import {
-  createSessions,
-  type SessionHandler,
-  type SessionOptions,
-  type Sessions,
-} from '../../src/session/sessions.ts';
+import { createSessions, type SessionHandler, type Sessions } from '../../src/session/sessions.ts';
 import { settingsFrom } from '../../src/session/settings.ts';
+import type { SessionOptions } from '../../src/session/value-format.ts';
 import { slotOf } from '../../src/protocol/slot.ts';
 import { SessionUnavailableError } from '../../src/session/unavailable.ts';
 import { encoded, nextTable, NO_TABLE, type TestTable } from './support/table.ts';

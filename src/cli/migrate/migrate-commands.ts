@@ -53,7 +53,7 @@ export function addMigrate(migrate: Command, add: AddVerb, onCluster: (command: 
   )
     .option(folder, 'the migrations')
     .option('--timeout <time>', 'how long to wait', '1h')
-    .option('--through-failures', 'go on waiting when a migration has failed, until somebody mends it');
+    .option('--through-failures', 'go on waiting when a migration has failed, until somebody corrects it');
   addLooking(migrate, add);
   addLint(migrate, add);
   addBeginning(migrate, add);

@@ -53,7 +53,7 @@ const databaseWait = '60s';
 
 /**
  * Applies what is pending, also after a failure. @returns 0 when all is applied. With a folder it throws
- * `UserError` for what only a human can mend, a failed statement too, and `OperationError` for what
+ * `UserError` for what only a human can correct, a failed statement too, and `OperationError` for what
  * another try may.
  */
 export async function migrateRun(options: MigrateRunOptions, context: VerbContext): Promise<number> {

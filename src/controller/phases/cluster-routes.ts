@@ -7,7 +7,7 @@ import type { ClusterStep } from '../../platform/step.ts';
 import { STEP_SIZES } from '../../routing/hand-over/slots-at-a-time.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planObjects } from './objects.ts';
-import { planOwners } from './routes.ts';
+import { planOwners } from './owners.ts';
 import { planSessions } from './sessions.ts';
 
 export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {

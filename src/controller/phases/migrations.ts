@@ -50,7 +50,8 @@ function obstacleTo(set: string, input: PhaseInput): string | undefined {
   const { migrations, database } = input.observed;
   if (database.state !== 'ready') return 'wait for the database';
   if (migrations.set === set) return undefined;
-  return migrations.state === 'running' ? 'wait for the run before' : waitsForContract(input);
+  if (migrations.state !== 'running') return waitsForContract(input);
+  return `wait for the run before${migrations.problem === undefined ? '' : `, which ${migrations.problem}`}`;
 }
 
 /** At the first installation nobody is there who would need what a contract takes away. */

@@ -1,19 +1,16 @@
 /**
- * The router knows every instance that may have requests, and works by the owner table in force.
- * A member of the table is an instance that may hold sessions: ready, or not answering just now. Only a
- * death takes an instance out at once, never a suspicion. A leaving one gets no new users.
+ * The routes phase on a machine. Pure. It starts or reloads HAProxy, says which instances HAProxy should have as servers,
+ * and plans the owner tables.
  */
 import { listeningServices } from '../../app/listening-services.ts';
-import type { Service, TableKind } from '../../app/model.ts';
-import type { BackendObservation, InstanceObservation, RoutedServer } from '../../platform/observation.ts';
-import type { MachineStep, ProcessStep, SharedStep } from '../../platform/step.ts';
+import type { Service } from '../../app/model.ts';
+import type { InstanceObservation } from '../../platform/observation.ts';
+import type { MachineStep, ProcessStep } from '../../platform/step.ts';
 import { STEP_SIZES } from '../../routing/hand-over/slots-at-a-time.ts';
-import { movedSlots, slotCounts, type OwnerTable } from '../../routing/owner-table.ts';
-import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
-import { alike, type Member } from '../../routing/tables/member.ts';
-import { WARM, warmingMembers } from '../../routing/warm-up.ts';
+import type { OwnerTable } from '../../routing/owner-table.ts';
+import { hasSameAddress, planServers, type WantedServer } from '../../routing/router/router-plan.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
-import { ownersReason } from './owners-reason.ts';
+import { planOwners } from './owners.ts';
 import { planSessions } from './sessions.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
@@ -46,155 +43,57 @@ function planBackends(input: PhaseInput): PhasePlan<MachineStep> {
   const renewal: MachineStep[] =
     input.observed.router.hasNewCertificate === true ? [{ kind: 'renew-certificate' }] : [];
   const services = listeningServices(input.desired.inForce?.app ?? { services: [] });
-  const plans = services.map((service) => planBackend(service, input));
-  return { steps: [...renewal, ...plans.flatMap((p) => p.steps)], waiting: plans.flatMap((p) => p.waiting) };
+  return { steps: [...renewal, ...services.flatMap((service) => planBackend(service, input))], waiting: [] };
 }
 
-function planBackend(service: Service, input: PhaseInput): PhasePlan<MachineStep> {
-  const instances = input.observed.instances.filter((i) => i.service === service.name);
-  const backend = input.observed.router.backends[service.name] ?? { servers: [] };
-  const table = input.tables[service.name];
-  const steps = [
-    ...backend.servers.flatMap((server) => staleServer(server, service, { instances, table })),
-    ...instances.flatMap((instance) => routeInstance(instance, service, backend)),
-    ...(service.stateful !== undefined && !service.stateful.handoff
-      ? planOwners(service, instances, input)
-      : []),
+const STEP_OF = { add: 'route-instance', drain: 'drain-instance', undrain: 'undrain-instance' } as const;
+
+function planBackend(service: Service, input: PhaseInput): MachineStep[] {
+  const { name, stateful } = service;
+  const instances = input.observed.instances.filter((i) => i.service === name);
+  const present = input.observed.router.backends[name]?.servers ?? [];
+  const unwanted = new Map(instances.map((i) => [i.id, whyUnwanted(i, input.tables[name])]));
+  const hasServer = (id: string): boolean => present.some((server) => server.name === id);
+  const { changes, removals } = planServers({
+    wanted: instances
+      .filter(({ id }) => unwanted.get(id) === undefined)
+      .map((i) => wantedServer(i, hasServer(i.id))),
+    present,
+    isStateful: stateful !== undefined,
+    // An instance with another address is another process. The pins to the old one must go.
+    isSame: hasSameAddress,
+  });
+  const unroute = (id: string): ProcessStep => {
+    const reason = unwanted.has(id) ? (unwanted.get(id) ?? 'it came back elsewhere') : GONE;
+    return { kind: 'unroute-instance', id, service: name, reason };
+  };
+  return [
+    ...removals.map((server) => unroute(server.name)),
+    ...changes.map(({ kind, server }) => ({ kind: STEP_OF[kind], id: server.name, service: name })),
+    ...(stateful?.handoff === false ? planOwners(service, instances, input) : []),
   ];
-  return { steps, waiting: [] };
 }
 
-interface Surroundings {
-  readonly instances: readonly InstanceObservation[];
-  readonly table: OwnerTable | undefined;
-}
+const GONE = 'it is gone';
 
-/**
- * A server whose instance is gone, or has come back as another process, is taken out with its pins. So is one that is silent
- * once others have its users: requests that it still has would never be answered.
- */
-function staleServer(
-  server: RoutedServer,
-  service: Service,
-  { instances, table }: Surroundings,
-): ProcessStep[] {
-  const instance = instances.find((i) => i.id === server.name);
-  const unroute = (reason: string): ProcessStep[] => [
-    { kind: 'unroute-instance', id: server.name, service: service.name, reason },
-  ];
-  if (instance === undefined || instance.state === 'dead') return unroute('it is gone');
-  if (instance.state === 'stopping') return unroute('it ends');
-  if (isReplaced(instance, table)) return unroute('it does not answer, and others have its users');
-  return instance.host === server.host && instance.port === server.port
-    ? []
-    : unroute('it came back elsewhere');
-}
-
-/** Whether an instance that answers nobody, users neither, owns nothing any more. */
-function isReplaced({ id, state, session }: InstanceObservation, table: OwnerTable | undefined): boolean {
-  if (state !== 'unready' || session?.isSilent !== true || table === undefined) return false;
-  return !table.slots.includes(table.owners.indexOf(id));
-}
-
-function routeInstance(
-  instance: InstanceObservation,
-  service: Service,
-  backend: BackendObservation,
-): ProcessStep[] {
-  const about = { id: instance.id, service: service.name };
-  const server = backend.servers.find((s) => s.name === instance.id);
-  const isThere = instance.state === 'ready' && instance.session?.isSilent !== true;
-  if (server === undefined) return isThere ? [{ kind: 'route-instance', ...about }] : [];
-  if (service.stateful !== undefined) return [];
-  if (instance.state === 'leaving' && !server.draining) return [{ kind: 'drain-instance', ...about }];
-  if (instance.state === 'ready' && server.draining) return [{ kind: 'undrain-instance', ...about }];
-  return [];
-}
-
-/** The table that follows from the instances there are now, where it differs from the one in force. */
-export function planOwners(
-  service: Service,
-  instances: readonly InstanceObservation[],
-  input: PhaseInput,
-): SharedStep[] {
-  const table = input.tables[service.name];
-  const backend = input.observed.router.backends[service.name] ?? { servers: [] };
-  const owners = new Set(table?.owners);
-  const candidates = instances.filter((i) => isMember(i, backend, owners));
-  const members = membersOf(service, candidates, { table, now: input.observed.now });
-  const planned = plannedTable(table, service, members);
-  if (planned === undefined) return [];
-  // The router is ahead when the stored tables were lost. Its epoch must not come to mean another table.
-  const inForce = backend.epoch ?? 0;
-  const next = inForce > (table?.epoch ?? 0) ? { ...planned, epoch: inForce + 1 } : planned;
-  if (next === table && inForce === table.epoch) return [];
-  const moved = movedSlots(table, next);
-  return [{ kind: 'publish-table', table: next, moved, reason: ownersReason(table, members, instances) }];
-}
-
-/** The instances with the weights that they are to have now. */
-export function membersOf(
-  { stateful }: Service,
-  instances: readonly InstanceObservation[],
-  { table, now }: { readonly table: OwnerTable | undefined; readonly now: number },
-): Member[] {
-  const candidates = instances.map(({ id, state, since, startedAt }) => ({
-    id,
-    readyFor: state === 'ready' ? now - since : undefined,
-    runsFor: now - startedAt,
-  }));
-  return warmingMembers(table, candidates, stateful?.warmup ?? 0);
-}
-
-/** With nobody there, the last table says best who is whose as soon as somebody comes back. */
-function plannedTable(
+/** Why HAProxy should not have the instance; undefined when it may. */
+function whyUnwanted(
+  { id, state, session }: InstanceObservation,
   table: OwnerTable | undefined,
-  { name, stateful }: Service,
-  members: readonly Member[],
-): OwnerTable | undefined {
-  const kind = stateful?.table ?? 'steady';
-  if (members.length === 0 || isFor(table, kind, members)) return table;
-  const areAlike = members.every(({ weight }) => weight === WARM);
-  return makeTable(kind, table, name, areAlike ? alike(members.map(({ id }) => id)) : members);
+): string | undefined {
+  if (state === 'dead') return GONE;
+  if (state === 'stopping') return 'it ends';
+  if (state !== 'unready' || session?.isSilent !== true || table === undefined) return undefined;
+  // The requests that are still at a silent instance would never be answered.
+  return table.slots.includes(table.owners.indexOf(id))
+    ? undefined
+    : 'it does not answer, and others have its users';
 }
 
-/** A table is made once for its owners, so with the same ones there is nothing to compute. */
-function isFor(
-  table: OwnerTable | undefined,
-  kind: TableKind,
-  members: readonly Member[],
-): table is OwnerTable {
-  return (
-    table !== undefined &&
-    kindOf(table) === kind &&
-    table.owners.length === members.length &&
-    members.every(({ id, weight }) => weight === WARM && table.owners.includes(id)) &&
-    (kind !== 'steady' || isEven(table))
-  );
-}
-
-/** Not so while somebody warms up. */
-function isEven(table: OwnerTable): boolean {
-  const counts = slotCounts(table);
-  return Math.max(...counts) - Math.min(...counts) <= 1;
-}
-
-function isMember(
-  instance: InstanceObservation,
-  backend: BackendObservation,
-  owners: ReadonlySet<string>,
-): boolean {
-  switch (instance.state) {
-    case 'ready':
-      return owners.has(instance.id) || backend.servers.some((s) => s.name === instance.id);
-    // After a restart of everything the former owners come back one after the other.
-    case 'starting':
-      return owners.has(instance.id);
-    case 'unready':
-      return owners.has(instance.id);
-    case 'leaving':
-    case 'stopping':
-    case 'dead':
-      return false;
-  }
+/** Only an instance that is ready and answers is added. */
+function wantedServer(instance: InstanceObservation, hasServer: boolean): WantedServer {
+  const { id: name, host, port, state, session } = instance;
+  const isReady = state === 'ready' && (hasServer || session?.isSilent !== true);
+  if (isReady) return { name, host, port, state: 'ready' };
+  return { name, host, port, state: state === 'leaving' && hasServer ? 'drain' : 'unchanged' };
 }

@@ -1,5 +1,5 @@
 /** How a server is, and whether it is to be started, from what is known of its last life. Pure. */
-import { restartsIn } from '../../scaling/backoff.ts';
+import { restartsIn, stateAfterEnd } from '../../scaling/backoff.ts';
 import type { ServerLife } from './server-process.ts';
 
 /**
@@ -15,9 +15,6 @@ export interface ServerState {
   readonly startsIn?: number;
 }
 
-/** Deaths in a row after which it is called failed: once may be chance. */
-const FAILED_AFTER = 2;
-
 /** @param answer what it says while it runs, once it was asked */
 export function serverState(
   life: ServerLife | undefined,
@@ -27,7 +24,6 @@ export function serverState(
   if (life === undefined) return { state: 'absent' };
   const { exitedAt, failures, exit: problem = 'it has ended' } = life;
   if (exitedAt === undefined) return answer ?? { state: 'starting' };
-  const startsIn = restartsIn({ since: exitedAt, failures }, now);
-  const state = startsIn === 0 ? 'absent' : failures >= FAILED_AFTER ? 'failed' : 'starting';
-  return { state, problem, startsIn };
+  const died = { since: exitedAt, failures };
+  return { state: stateAfterEnd(died, now), problem, startsIn: restartsIn(died, now) };
 }

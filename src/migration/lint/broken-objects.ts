@@ -1,6 +1,6 @@
 /**
  * Views and triggers that a migration leaves broken: they refer to a table, a column or a routine that is gone, and
- * nobody notices before somebody uses them. Those that a later statement mends are none.
+ * nobody notices before somebody uses them. Those that a later statement corrects are none.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';

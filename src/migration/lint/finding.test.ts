@@ -14,5 +14,5 @@ test('in a contract nobody is told to make a contract', () => {
   assert.match(findingOf(step('expand'), found).rewrite, /in a file marked/);
   assert.equal(findingOf(step('contract'), found).severity, 'warning');
   assert.match(findingOf(step('contract'), found).rewrite, /^nothing, if/);
-  assert.match(findingOf(step('contract'), { rule: 'fails' }).rewrite, /^mend/);
+  assert.match(findingOf(step('contract'), { rule: 'fails' }).rewrite, /^correct/);
 });

@@ -84,7 +84,7 @@ export async function insertRows(application: Connection, recorded: readonly Rec
     } catch (error) {
       if ((error as { fatal?: unknown }).fatal === true) throw error;
       throw new UserError(
-        `the recorded rows of ${table} don't fit the schema, so mend them in the recording: ${reasonOf(error)}`,
+        `the recorded rows of ${table} don't fit the schema, so correct them in the recording: ${reasonOf(error)}`,
       );
     }
   }

@@ -1,7 +1,7 @@
 /**
- * The sessions of one application whose services hand them over, on a cluster: asks its instances how they are, tells
- * them tables, and has slots handed over in the background. What it remembers spares time, and is nowhere needed: the
- * tables are in the cluster, where each write has the version of what it was made from as its precondition.
+ * The hand-over of sessions for one application on a cluster. It asks instances for their state, tells them tables, and
+ * moves slots in the background. Its memory only saves time. The tables are stored in the cluster, and each write has the
+ * version of the table before it as its precondition.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
@@ -24,11 +24,11 @@ import { MemberFates } from './member-fates.ts';
 import { PORTS } from './objects/names.ts';
 import type { ConfigMap, Pod } from './observe/kinds.ts';
 
-/** A table that was written is taken for the one in force although it is not to be seen yet, for so long; ms. */
+/** For this time a table that was written here counts as in force, although the cache does not show it yet; ms. */
 const UNSEEN_MS = 5_000;
-/** How long the instances of an application that is gone may take until they are told to end; ms. */
+/** How long Kubernetes may take to tell the instances of a removed application to end; ms. */
 const ENDING_MS = 60_000;
-/** How soon a step that did not work is planned again, and who is missing looked for; ms. */
+/** The pause before a failed step is planned again, or a missing instance is looked for again; ms. */
 const AGAIN_MS = 500;
 
 /** A table, and the version of the object that it is in. */
@@ -42,7 +42,7 @@ interface Stored {
 export interface SessionInput {
   readonly instances: readonly InstanceObservation[];
   readonly pods: readonly Pod[];
-  /** Services that hand sessions over, and the token of each as far as there is one. */
+  /** The token of each service that hands sessions over; undefined while it has none. */
   readonly tokens: Readonly<Record<string, string | undefined>>;
 }
 
@@ -53,9 +53,9 @@ export interface SeenSessions {
 
 export interface WrittenTable {
   readonly table: OwnerTable;
-  /** Of the change that led to it, for people. */
+  /** Why the table changed, for people. */
   readonly reason: string;
-  /** The form that it is stored in, if it is there already. */
+  /** The stored form of the table, if it has been computed already. */
   readonly stored?: object;
 }
 
@@ -76,8 +76,9 @@ export class AppSessions {
   readonly #work: HandOverWork;
   /** A process that dies is noticed at once. */
   readonly #connections = new ConnectionWatch(() => void this.pulse());
-  /** By service: as far as it is known, and as the round under way saw it, whose steps follow from that. */
+  /** The newest known table of each service. */
   #stored = new Map<string, Stored>();
+  /** The tables that the current round has planned with. */
   #planned: ReadonlyMap<string, Stored> = new Map();
   #tokens: SessionInput['tokens'] = {};
   #listened: readonly ListenedPod[] = [];
@@ -95,7 +96,7 @@ export class AppSessions {
     });
   }
 
-  /** The tables in force, from the ConfigMaps of a round; damaged ones left out. */
+  /** The tables in force, from the ConfigMaps of a round. Damaged tables are left out. */
   tables(maps: readonly ConfigMap[]): Record<string, OwnerTable> {
     const now = performance.now();
     const seen = new Map(
@@ -113,7 +114,7 @@ export class AppSessions {
   #read({ data, metadata: { resourceVersion } }: ConfigMap): Stored[] {
     const text = data?.[TABLE_KEY];
     if (text === undefined) return [];
-    // To decode a table takes a while, and most rounds see the one of the round before.
+    // Decoding a table is slow, and most rounds see the same table as the round before.
     for (const known of this.#stored.values())
       if (known.version !== undefined && known.version === resourceVersion) return [known];
     try {
@@ -124,7 +125,7 @@ export class AppSessions {
     }
   }
 
-  /** What the instances say of themselves, and what goes on between them. */
+  /** Adds to each instance what it says of its sessions, and reports the hand-overs that are under way. */
   async observe({ instances, pods, tokens }: SessionInput): Promise<SeenSessions> {
     this.#tokens = tokens;
     this.#listened = instances.flatMap((instance) => listenedTo(instance, tokens[instance.service]));
@@ -154,11 +155,11 @@ export class AppSessions {
     const handOvers = [...fates].map(([service, ofService]) => {
       const missing = this.#members.missing(ofService, seen);
       const activity = this.#work.activity(service);
-      // What has been put in force since the round began makes it a round about something that was.
+      // A round must plan nothing when another table has come into force since it began.
       const isBusy = activity.isBusy || this.#stored.get(service) !== this.#planned.get(service);
       return [service, { ...activity, isBusy, missing }] as const;
     });
-    // The end of work wakes the next round, which may still see the router's pause after it; nothing tells the end of that.
+    // The end of a step starts a round. That round may still see the pause after the step, and no event marks the end of the pause.
     this.#isUnsettled = handOvers.some(
       ([, { isBusy, isPublishing, missing, postponed }]) =>
         isBusy || isPublishing || missing.length > 0 || postponed.length > 0,
@@ -167,7 +168,7 @@ export class AppSessions {
   }
 
   /**
-   * Carries a step out: a table is stored when this is fulfilled; everything else goes on in the background.
+   * Carries a step out. A published table is stored when this resolves. Everything else goes on in the background.
    * @throws what `write` throws
    */
   async apply(step: SessionStep, write: WriteTable): Promise<void> {
@@ -203,7 +204,7 @@ export class AppSessions {
     void over.then(wake);
   }
 
-  /** Tables are stored in place of the one that they were made from, or not at all: the first in place of the planned one. */
+  /** A table is stored only in place of the table that it was made from. The first table of a step replaces the planned one. */
   #store(step: PublishTableStep | HandOver, write: WriteTable): StoreTable {
     const isHandOver = step.kind === 'hand-over';
     const service = isHandOver ? step.service : step.table.service;
@@ -223,8 +224,8 @@ export class AppSessions {
   }
 
   /**
-   * The application is gone, and its instances with it: nobody is there to take their sessions over, and they need not wait
-   * for that. Instances that stay all the same, since whoever removed the application left them, are left alone.
+   * The application was removed. When all its instances are ending, this tells them not to wait for another instance to
+   * take their sessions. It does nothing when the instances were left running on purpose.
    */
   async end(): Promise<void> {
     const giveUp = performance.now() + ENDING_MS;
@@ -243,7 +244,7 @@ export class AppSessions {
     this.close();
   }
 
-  /** Tables that are told and not stored: what they were stored in is gone. */
+  /** These tables are told but not stored, because their ConfigMaps are gone. */
   async #release(): Promise<void> {
     const released = [...this.#stored.values()].map(async ({ table }) => {
       if (!isCopied(table)) return;
@@ -253,13 +254,13 @@ export class AppSessions {
     await Promise.allSettled(released);
   }
 
-  /** Listens to nobody any more. */
+  /** Closes the connections to the instances. */
   close(): void {
     this.#listened = [];
     this.#follow();
   }
 
-  /** Listens between rounds, and asks for one when something has changed. */
+  /** Asks the instances between rounds, and starts a round when an answer has changed. */
   async pulse(): Promise<void> {
     if (this.#listened.length === 0) return;
     this.#follow();
@@ -271,7 +272,7 @@ export class AppSessions {
     return this.#watch.listen(this.#listened.map((one) => ({ ...one, newest: () => newest(one.service) })));
   }
 
-  /** How soon the next round is due though nothing changes; ms. */
+  /** How soon the next round is due even without an event; ms. */
   get pause(): number | undefined {
     return this.#isUnsettled ? AGAIN_MS : undefined;
   }

@@ -1,10 +1,8 @@
 import { defined } from '../../app/defined.ts';
+import { FAILED_AFTER } from '../../scaling/backoff.ts';
 import type { InstanceObservation, InstanceState } from '../observation.ts';
 import type { HealthReport } from './health-watch.ts';
 import type { ProcessRecord } from './process-record.ts';
-
-/** Deaths in a row after which an instance is called failed: once may be chance. */
-const FAILED_AFTER = 2;
 
 /** What is known of an instance from its record and its health. Pure. */
 export function observeInstance(

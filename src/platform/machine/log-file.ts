@@ -79,3 +79,19 @@ async function copyEnd(
     await source.close();
   }
 }
+
+/** How often logs are looked at; ms. */
+const BOUND_INTERVAL = 1_000;
+
+/** Bounds the logs again and again, until the timer is cleared. A failure is tried again and ends nothing. */
+export function keepLogsBounded(
+  files: () => readonly string[],
+  size: () => number | undefined,
+): NodeJS.Timeout {
+  let running: Promise<void> | undefined;
+  const boundAll = async (bytes: number | undefined): Promise<void> => {
+    if (bytes !== undefined) for (const file of files()) await boundLog(file, bytes);
+  };
+  const over = (): void => (running = undefined);
+  return setInterval(() => void (running ??= boundAll(size()).then(over, over)), BOUND_INTERVAL).unref();
+}

@@ -1,11 +1,15 @@
 /** The certificate of the router's HTTPS on this machine: files of a secret that the user puts there and renews. */
+import { defined } from '../../app/defined.ts';
+import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
 import {
   CERTIFICATE_KEY,
+  expiryWarning,
   PRIVATE_KEY,
   readCertificate,
   type Certificate,
 } from '../../routing/router/certificate.ts';
+import type { RouterObservation } from '../observation.ts';
 import { userSecret } from './secret-store.ts';
 import type { StateFolder } from './state-folder.ts';
 
@@ -18,4 +22,21 @@ export async function machineCertificate(
   const texts = [CERTIFICATE_KEY, PRIVATE_KEY].map((key) => userSecret(state, tls.secret, key));
   const [chain = '', key = ''] = await Promise.all(texts);
   return readCertificate(chain, key, `the secret "${tls.secret}"`);
+}
+
+/** Compares the files with the certificate that HAProxy has. A certificate that can't be used is never reported as new. */
+export async function observeCertificate(
+  state: StateFolder,
+  app: App,
+  { inForce, now }: { readonly inForce: string | undefined; readonly now: number },
+): Promise<Pick<RouterObservation, 'problem' | 'hasNewCertificate'>> {
+  try {
+    const certificate = await machineCertificate(state, app);
+    if (certificate === undefined) return {};
+    if (certificate.pem !== inForce) return { hasNewCertificate: true };
+    return defined({ problem: expiryWarning(certificate, now) });
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    return { problem: `${error.message}. The router keeps the certificate that it has.` };
+  }
 }

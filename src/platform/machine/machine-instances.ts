@@ -104,6 +104,14 @@ export class MachineInstances {
     this.#table.signal(id, 'SIGKILL');
   }
 
+  /** Ends an instance together with the application. @param within ms until it is killed */
+  async end(id: string, within: number, hurry: AbortSignal): Promise<void> {
+    if (!this.#table.isRunning(id)) return;
+    await this.markStopping(id, 'the application was ended');
+    await this.terminate(id);
+    await this.#table.untilEnded(id, within, hurry);
+  }
+
   async forget(id: string): Promise<void> {
     await this.#table.forget(id);
   }

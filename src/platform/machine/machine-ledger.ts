@@ -1,7 +1,6 @@
 /** The ledger on this machine: one process, beside the router and the database, which outlives the controller. */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
@@ -17,7 +16,6 @@ import { endedUnheard, takenPort } from './taken-port.ts';
 /** How long it may take for an answer, and for its end; ms. */
 const ANSWER_TIMEOUT = 2_000;
 const STOP_TIMEOUT = 5_000;
-const POLL = 20;
 
 export class MachineLedger {
   readonly #parts: DatabaseParts;
@@ -100,11 +98,7 @@ export class MachineLedger {
   async #endProcess(hurry: AbortSignal = this.#end.signal): Promise<void> {
     const { table } = this.#parts;
     table.signal(LEDGER, 'SIGTERM');
-    const limit = AbortSignal.any([hurry, AbortSignal.timeout(STOP_TIMEOUT)]);
-    while (table.isRunning(LEDGER)) {
-      if (limit.aborted) table.signal(LEDGER, 'SIGKILL');
-      await delay(POLL);
-    }
+    await table.untilEnded(LEDGER, STOP_TIMEOUT, hurry);
   }
 
   #answer(mark: string): ServerState | undefined {

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { defined } from '../../app/defined.ts';
 import type { App, Service } from '../../app/model.ts';
 import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
-import { followsLoad, type InstanceLoad, type LoadSample } from '../../scaling/load.ts';
+import { followsLoad, followsPins, type InstanceLoad, type LoadSample } from '../../scaling/load.ts';
 import { LoadLooks } from '../../scaling/load-looks.ts';
 import type { InstanceObservation, RouterObservation } from '../observation.ts';
 import { readMachine } from '../process-usage.ts';
@@ -49,17 +49,17 @@ export class MachineLoad {
   }
 
   async #look(
-    { name, stateful, instances: limits }: Service,
+    service: Service,
     ready: readonly InstanceObservation[],
     router: RouterObservation,
   ): Promise<[string, InstanceLoad][]> {
-    const own = ready.filter(({ service }) => service === name);
+    const { name, instances: limits } = service;
+    const own = ready.filter((instance) => instance.service === name);
     const parts = own.map(({ id, pid }) => ({ name: id, pids: pid === undefined ? [] : [pid] }));
     const used = new Map(
       limits.cpu === undefined ? [] : readMachine(parts).parts.map(({ name, cpu }) => [name, cpu * 1000]),
     );
-    const isPinned = limits.sessions !== undefined && stateful?.handoff === false;
-    const pins = isPinned ? await this.#sources.pinsOf(name) : {};
+    const pins = followsPins(service) ? await this.#sources.pinsOf(name) : {};
     return own.map(({ id, incarnation, session }) => {
       const served = router.backends[name]?.servers.find((server) => server.name === id)?.served;
       const sessions = session?.answer?.sessions ?? pins[id];

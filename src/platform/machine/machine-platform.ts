@@ -1,7 +1,6 @@
-/** One machine as a platform: child processes, files below `.holdfast/`, HAProxy's socket. */
+/** The platform of one machine. It gives each step to the part that carries it out, and collects what the parts observe. */
 import { createHash } from 'node:crypto';
 import { availableParallelism, tmpdir } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import type { App } from '../../app/model.ts';
 import { isCopied } from '../../routing/hand-over/copied-table.ts';
@@ -11,7 +10,7 @@ import type { Observation } from '../observation.ts';
 import type { Platform, Standing } from '../platform.ts';
 import type { MachineStep } from '../step.ts';
 import { KeptPorts } from './kept-ports.ts';
-import { boundLog } from './log-file.ts';
+import { keepLogsBounded } from './log-file.ts';
 import { MachineDatabase } from './machine-database.ts';
 import { MachineLedger } from './machine-ledger.ts';
 import { MachineLoad } from './machine-load.ts';
@@ -35,11 +34,8 @@ export interface MachinePlace {
   readonly shell: Readonly<Record<string, string | undefined>>;
 }
 
-/** How often logs are looked at and bounded; ms. */
-const LOG_INTERVAL = 1_000;
-/** When nothing else is known of a service, how long its instances may take to end; ms. */
+/** How long an instance may take to end when the file does not name its service; ms. */
 const DEFAULT_STOP = 10_000;
-const POLL = 20;
 
 export class MachinePlatform implements Platform<MachinePrepared> {
   readonly #place: MachinePlace;
@@ -58,7 +54,6 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   #app: App | undefined;
   #observed: Observation | undefined;
   #logTimer: NodeJS.Timeout | undefined;
-  #boundingLogs = false;
 
   constructor(place: MachinePlace) {
     const { state, shell } = place;
@@ -83,22 +78,22 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     this.#load = new MachineLoad({ pinsOf: (service) => this.#router.pinsOf(service), now });
   }
 
-  /** Adopts what runs. Call once, before anything else, holding the application's lock. */
+  /** Adopts the processes that run. Call it once, before anything else, with the application's lock held. */
   async open(): Promise<void> {
     await this.#table.open((pid) => whoseProcess(pid, this.#place.state, false) === 'here');
     await this.#tables.open();
     this.#table.onChange(() => this.#changed());
-    // A log that can't be bounded now is tried again, and must not end the controller.
-    const boundLogs = (): void => void this.#boundLogs().catch(() => undefined);
-    this.#logTimer = setInterval(boundLogs, LOG_INTERVAL).unref();
+    const ids = (): string[] => [...this.#table.all().map(({ id }) => id), 'controller', MIGRATIONS];
+    const files = (): string[] => ids().map((id) => logFile(this.#place.state.logs, id));
+    this.#logTimer = keepLogsBounded(files, () => this.#app?.logs.size);
   }
 
-  /** Takes the values that the file wants from a shell from this one, where it has them. */
+  /** From now on `from` values come from this shell, where it has them. */
   useShell(shell: Readonly<Record<string, string>>): void {
     this.#shell = { ...this.#shell, ...shell };
   }
 
-  /** The user has mended something: whatever failed is tried again, at once. */
+  /** Tries everything again at once that has failed, because the user has corrected something. */
   async tryAgain(): Promise<void> {
     this.#migrations.retry();
     await this.#table.forgive();
@@ -118,7 +113,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   async observe(wanted: MachinePrepared, inForce: MachinePrepared | undefined): Promise<Observation> {
     const now = Date.now();
     this.#app = inForce?.app ?? wanted.app;
-    // Looked at first: what is said afterwards is no older than a hand-over that is over.
+    // This is read first. If it shows no hand-over, the answers of the instances are from after the last one.
     const handOvers = this.#sessions.activity();
     const seen = this.#instances.observe(this.#app);
     const [instances, router] = await Promise.all([
@@ -179,11 +174,11 @@ export class MachinePlatform implements Platform<MachinePrepared> {
       case 'route-instance':
         return this.#router.route(current, seen, step.id);
       case 'drain-instance':
-        return this.#router.drain(step.service, step.id);
+        return this.#router.change('drain', step.service, step.id);
       case 'undrain-instance':
-        return this.#router.undrain(step.service, step.id);
+        return this.#router.change('undrain', step.service, step.id);
       case 'unroute-instance':
-        return this.#router.unroute(step.service, step.id);
+        return this.#router.change('remove', step.service, step.id);
       case 'publish-table':
         return isCopied(step.table)
           ? this.#sessions.publish(step.table, step.reason)
@@ -211,12 +206,16 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     return this.#tables.history(service);
   }
 
-  /** Router first, so that nobody is answered by half an application; the database last. */
+  /** The router ends first, so that no request reaches an application that has half ended. The database ends last. */
   async end(progress: (text: string) => void, hurry: AbortSignal): Promise<void> {
     await this.#migrations.end();
     await this.#router.stop(hurry);
     await this.#sessions.release();
-    await Promise.all(this.#instances.observe(undefined).map(({ id }) => this.#endInstance(id, hurry)));
+    const ended = this.#instances.observe(undefined).map(({ id, service }) => {
+      const within = this.#app?.services.find(({ name }) => name === service)?.stop ?? DEFAULT_STOP;
+      return this.#instances.end(id, within, hurry);
+    });
+    await Promise.all(ended);
     await this.#ledger.stop(hurry);
     await this.#database.stop(hurry);
     for (const { id } of this.#table.all()) await this.#table.forget(id);
@@ -258,8 +257,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     });
   }
 
-  /** The router lets go of it before it is told to end, so that no request meets a closed door. */
-  /** The account of a service that no file has any more goes with its last instance. */
+  /** The database account of a service that the file no longer names is removed with its last instance. */
   async #forget(id: string, apps: readonly App[]): Promise<void> {
     const { service } = this.#table.get(id) ?? {};
     const isUsed =
@@ -269,39 +267,14 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     await this.#instances.forget(id);
   }
 
+  /** The instance is removed from the router before it gets the signal, so that no request is refused. */
   async #stop({ id, reason, failure }: Extract<MachineStep, { kind: 'stop-instance' }>): Promise<void> {
     const { service, port } = this.#instances.record(id);
     await this.#instances.markStopping(id, reason, failure);
     try {
-      if (service !== undefined && port !== 0) await this.#router.unroute(service, id);
+      if (service !== undefined && port !== 0) await this.#router.change('remove', service, id);
     } finally {
       await this.#instances.terminate(id);
-    }
-  }
-
-  async #endInstance(id: string, hurry: AbortSignal): Promise<void> {
-    if (!this.#table.isRunning(id)) return;
-    const { service } = this.#instances.record(id);
-    const within = this.#app?.services.find((candidate) => candidate.name === service)?.stop ?? DEFAULT_STOP;
-    await this.#instances.markStopping(id, 'the application was ended');
-    await this.#instances.terminate(id);
-    const limit = AbortSignal.any([hurry, AbortSignal.timeout(within)]);
-    while (this.#table.isRunning(id)) {
-      if (limit.aborted) this.#instances.kill(id);
-      await sleep(POLL);
-    }
-  }
-
-  async #boundLogs(): Promise<void> {
-    if (this.#boundingLogs) return;
-    this.#boundingLogs = true;
-    try {
-      const size = this.#app?.logs.size;
-      if (size === undefined) return;
-      const ids = [...this.#table.all().map((record) => record.id), 'controller', MIGRATIONS];
-      for (const id of ids) await boundLog(logFile(this.#place.state.logs, id), size);
-    } finally {
-      this.#boundingLogs = false;
     }
   }
 

@@ -1,20 +1,16 @@
-/**
- * The router on this machine: one HAProxy that runs in `.holdfast/routing`, beside its configuration
- * and maps. Its files are written before the running one is changed, so that one started from them is
- * right at any moment.
- */
+/** The HAProxy process of a machine. It runs in `.holdfast/routing`, beside its configuration and maps. */
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
-import { checkConfig } from '../../routing/router/check-config.ts';
-import { haproxyArguments, haproxyConfig } from '../../routing/router/config/haproxy-config.ts';
+import { backendsOf } from '../../routing/router/config/app-backends.ts';
+import { haproxyArguments } from '../../routing/router/config/haproxy-config.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
-import { reloadInto, untilPinsSurvive } from '../../routing/router/reload.ts';
+import { RouterChanges, type RouterStructure } from '../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../routing/router/router-files.ts';
-import type { RouterSpec } from '../../routing/router/config/router-spec.ts';
+import { isPinning, type RouterSpec } from '../../routing/router/config/router-spec.ts';
 import { RouterUnreachable, RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
-import { restartDelay } from '../../scaling/backoff.ts';
+import { stateAfterEnd } from '../../scaling/backoff.ts';
 import type {
   BackendObservation,
   InstanceObservation,
@@ -23,22 +19,18 @@ import type {
 } from '../observation.ts';
 import { PreparationOutdated } from '../platform.ts';
 import { requireProgram } from '../programs.ts';
+import { machineCertificate, observeCertificate } from './machine-certificate.ts';
 import { logFile } from './machine-instances.ts';
 import type { MachinePrepared } from './prepared.ts';
 import { ROUTER, type ProcessRecord } from './process-record.ts';
 import type { ProcessTable } from './process-table.ts';
-import { RouterCertificate } from './router-certificate.ts';
-import { isStateful, routerSpec, routerUrl } from './router-spec.ts';
+import { routerSpec, routerUrl } from './router-spec.ts';
 import type { StateFolder } from './state-folder.ts';
 import { endedUnheard, takenPort } from './taken-port.ts';
 import type { TableFiles } from './table-files.ts';
 
-/** How long requests in flight may go on at an instance that is taken out; ms. */
-const REMOVE_GRACE = 1_000;
 /** Until then it is no news that HAProxy does not answer yet; ms. */
 const LISTENS_WITHIN = 2_000;
-/** Deaths in a row after which it is called failed. */
-const FAILED_AFTER = 2;
 /** How long HAProxy may take to end; ms. */
 const STOP_TIMEOUT = 3_000;
 const POLL = 20;
@@ -55,7 +47,7 @@ export class MachineRouter {
   readonly #parts: RouterParts;
   readonly #haproxy: HaproxyRouter;
   readonly #files: RouterFiles;
-  readonly #certificate: RouterCertificate;
+  readonly #changes: RouterChanges;
   /** Why the last one that ended did, by its mark. */
   #ended: { readonly mark: string; readonly why: string } | undefined;
 
@@ -63,8 +55,13 @@ export class MachineRouter {
     this.#parts = parts;
     this.#files = new RouterFiles(parts.state.routing);
     this.#haproxy = new HaproxyRouter(new RuntimeSocket(this.#socket('router')));
-    const { state } = parts;
-    this.#certificate = new RouterCertificate({ state, files: this.#files, haproxy: this.#haproxy });
+    this.#changes = new RouterChanges({
+      files: this.#files,
+      haproxy: this.#haproxy,
+      program: () => requireProgram('haproxy', parts.searchPath),
+      isRunning: () => parts.table.isRunning(ROUTER),
+      signalReload: () => parts.table.signalLeader(ROUTER, 'SIGUSR2'),
+    });
   }
 
   async observe(
@@ -77,7 +74,8 @@ export class MachineRouter {
     if (record === undefined) return { state: 'absent', url, backends: {}, since: now };
     const about = { url, backends: {}, since: record.startedAt };
     if (this.#parts.table.isRunning(ROUTER)) {
-      const certificate = await this.#certificate.observe(prepared.app, now);
+      const inForce = this.#changes.certificate;
+      const certificate = await observeCertificate(this.#parts.state, prepared.app, { inForce, now });
       const asked = await this.#ask(instances, now);
       const problems = [certificate.problem, asked.problem].filter((problem) => problem !== undefined);
       return {
@@ -89,15 +87,14 @@ export class MachineRouter {
       };
     }
     const problem = await this.#whyEnded(prepared, record);
-    if (now - (record.exitedAt ?? 0) >= restartDelay(record.failures))
-      return { ...about, state: 'absent', problem };
-    return { ...about, state: record.failures >= FAILED_AFTER ? 'failed' : 'starting', problem };
+    const died = { since: record.exitedAt ?? 0, failures: record.failures };
+    return { ...about, state: stateAfterEnd(died, now), problem };
   }
 
   async start(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
     if (this.#parts.table.isRunning(ROUTER)) return;
     await this.#requireChosenPorts(prepared);
-    await this.#writeStructure(prepared, instances);
+    await this.#changes.writeStructure(await this.#structure(prepared, instances));
     await this.#parts.table.start(
       {
         id: ROUTER,
@@ -119,18 +116,17 @@ export class MachineRouter {
 
   /** Services or routes have changed: HAProxy takes the new file over without losing a connection. */
   async reload(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
-    await untilPinsSurvive(this.#haproxy);
-    await this.#writeStructure(prepared, instances);
-    await reloadInto(this.#haproxy, prepared.structure, () =>
-      this.#parts.table.signalLeader(ROUTER, 'SIGUSR2'),
-    );
+    const dueSince = performance.now();
+    while (!(await this.#changes.mayReload(dueSince))) await sleep(POLL);
+    await this.#changes.reload(await this.#structure(prepared, instances));
     const { structure, routerPort: port, tlsPort } = prepared;
     await this.#parts.table.update(ROUTER, { structure, port, tlsPort });
   }
 
-  /** See `RouterCertificate.renew`. */
+  /** Gives the running HAProxy the certificate that the files have now. @throws UserError when it can't be used */
   async renewCertificate({ app }: MachinePrepared): Promise<void> {
-    await this.#certificate.renew(app);
+    const certificate = await machineCertificate(this.#parts.state, app);
+    if (certificate !== undefined) await this.#changes.renewCertificate(certificate.pem);
   }
 
   async route(
@@ -140,23 +136,15 @@ export class MachineRouter {
   ): Promise<void> {
     const instance = instances.find((candidate) => candidate.id === id);
     if (instance === undefined) return;
-    await this.#writeConfig(prepared, instances);
-    const stateful = isStateful(prepared.app, instance.service);
-    const { host, port, ordinal } = instance;
-    await this.#haproxy.addServer(instance.service, { name: id, id: ordinal, host, port, stateful });
+    await this.#changes.writeServers(this.#spec(prepared, instances));
+    const { service, host, port, ordinal } = instance;
+    const stateful = backendsOf(prepared.app).some((one) => one.service === service && isPinning(one));
+    const server = { name: id, id: ordinal, host, port, stateful };
+    await this.#changes.apply({ kind: 'add', service, server });
   }
 
-  async drain(service: string, id: string): Promise<void> {
-    await this.#haproxy.drainServer(service, id);
-  }
-
-  async undrain(service: string, id: string): Promise<void> {
-    await this.#haproxy.readyServer(service, id);
-  }
-
-  /** Takes an instance out: its users are free to follow the table. */
-  async unroute(service: string, id: string): Promise<void> {
-    if (this.#parts.table.isRunning(ROUTER)) await this.#haproxy.removeServer(service, id, REMOVE_GRACE);
+  async change(kind: 'drain' | 'undrain' | 'remove', service: string, id: string): Promise<void> {
+    await this.#changes.apply({ kind, service, name: id });
   }
 
   /** @param reason in a few words, for people */
@@ -167,8 +155,7 @@ export class MachineRouter {
 
   /** Works by a table that is published, from now on or from its start on. */
   async follow(table: OwnerTable): Promise<void> {
-    await this.#files.writeMap(table.service, table);
-    if (this.#parts.table.isRunning(ROUTER)) await this.#haproxy.publishTable(table);
+    await this.#changes.apply({ kind: 'publish', table });
   }
 
   async pinOf(service: string, key: string): Promise<string | undefined> {
@@ -187,11 +174,7 @@ export class MachineRouter {
   /** Ends HAProxy at once: what is routed ends as well. By force when it does not listen, or in a hurry. */
   async stop(hurry: AbortSignal): Promise<void> {
     this.#parts.table.signal(ROUTER, 'SIGTERM');
-    const limit = AbortSignal.any([hurry, AbortSignal.timeout(STOP_TIMEOUT)]);
-    while (this.#parts.table.isRunning(ROUTER)) {
-      if (limit.aborted) this.#parts.table.signal(ROUTER, 'SIGKILL');
-      await sleep(POLL);
-    }
+    await this.#parts.table.untilEnded(ROUTER, STOP_TIMEOUT, hurry);
   }
 
   /** Ports that nobody insists on are chosen anew when somebody else has got them before HAProxy did. */
@@ -261,22 +244,13 @@ export class MachineRouter {
     return Object.fromEntries(await Promise.all(entries));
   }
 
-  /** The configuration for the instances that may have requests, as HAProxy would start from it. */
-  async #writeConfig(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
-    await this.#files.writeConfig(haproxyConfig(this.#spec(prepared, instances)));
-  }
-
-  /** Script, maps and configuration of a structure that HAProxy has not seen yet; HAProxy accepts it. */
-  async #writeStructure(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
-    await this.#files.writeScripts();
-    await this.#certificate.write(prepared.app);
-    for (const { name, stateful } of prepared.app.services) {
-      if (stateful !== undefined) await this.#files.writeMap(name, this.#parts.tables.get(name));
-    }
-    const program = requireProgram('haproxy', this.#parts.searchPath);
-    await this.#files.writeConfig(haproxyConfig(this.#spec(prepared, instances)), (file) =>
-      checkConfig(file, program),
-    );
+  async #structure(
+    prepared: MachinePrepared,
+    instances: readonly InstanceObservation[],
+  ): Promise<RouterStructure> {
+    const { state, tables } = this.#parts;
+    const certificate = (await machineCertificate(state, prepared.app))?.pem;
+    return { spec: this.#spec(prepared, instances), tableOf: (service) => tables.get(service), certificate };
   }
 
   #spec(prepared: MachinePrepared, instances: readonly InstanceObservation[]): RouterSpec {

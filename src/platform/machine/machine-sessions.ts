@@ -1,7 +1,6 @@
 /**
- * The sessions of services that hand them over, on this machine: asks instances how they are, tells them
- * tables, and has slots handed over. Tables of one service are published one after the other; the files'
- * epochs decide between two that were made at the same time.
+ * The hand-over of sessions on a machine. It asks instances for their state, tells them tables, and moves slots.
+ * When two tables are made at the same time, the epoch in the stored files decides which one counts.
  */
 import { defined } from '../../app/defined.ts';
 import { OperationError } from '../../app/failure.ts';
@@ -32,7 +31,7 @@ export class MachineSessions {
   readonly #parts: SessionParts;
   readonly #watch = new SessionWatch();
   readonly #work: HandOverWork;
-  /** By service, once read: each step of a hand-over needs it. */
+  /** By service. Each step of a hand-over needs the token, so it is read only once. */
   readonly #tokens = new Map<string, string>();
 
   constructor(parts: SessionParts) {
@@ -45,7 +44,7 @@ export class MachineSessions {
     });
   }
 
-  /** The instances with what they say of their sessions. */
+  /** Adds to each instance what it says of its sessions. */
   async observe(instances: readonly InstanceObservation[]): Promise<InstanceObservation[]> {
     const listened = await Promise.all(this.#records().map((record) => this.#listened(record)));
     const heard = await this.#watch.listen(listened);
@@ -75,7 +74,7 @@ export class MachineSessions {
     if (isCopied(table) && record !== undefined) await this.#work.tell(table, addresses(record).url);
   }
 
-  /** Puts a table in force that no hand-over has led to. */
+  /** Puts a table in force that needs no hand-over. */
   async publish(table: CopiedTable, reason: string): Promise<void> {
     const { tables } = this.#parts;
     this.#work.interrupt(table.service);
@@ -84,12 +83,12 @@ export class MachineSessions {
       await told();
     } catch (error) {
       const inForce = tables.get(table.service);
-      // Slots have been handed over since it was made: the next round makes it anew, at once, since users may wait for it.
+      // A table that a hand-over has made outdated is no failure. A failure would delay the next table, and users may wait for it.
       if (inForce === table || table.epoch > (inForce?.epoch ?? 0)) throw error;
     }
   }
 
-  /** @throws OperationError when nothing was handed over; what was frozen for it is called off by the next table */
+  /** @throws OperationError when nothing was handed over. The next table opens the slots that were frozen for it. */
   async handOver(order: HandOver): Promise<void> {
     const { service, epoch, reason } = order;
     const inForce = this.#parts.tables.get(service);
@@ -102,16 +101,16 @@ export class MachineSessions {
     return ({ table, told }) => this.#parts.tables.publish(table, reason, told.changes);
   }
 
-  /** The application ends: nobody waits any more for somebody who takes the sessions over. */
+  /** Tells the instances that the application ends, so that they do not wait for another instance to take their sessions. */
   async release(): Promise<void> {
     const tables = Object.values(this.#parts.tables.all()).filter(isCopied);
     const owned = tables.filter(({ members }) => members.length > 0);
-    // Where that fails, an instance ends a little later, when the time is over that it may take.
+    // If this fails, an instance ends later, when its `stop` time is over.
     const released = owned.map((table) => this.publish(tableOfNobody(table), 'the application ends'));
     await Promise.allSettled(released);
   }
 
-  /** Parts of the database have a second port, too. */
+  /** The running instances that hand sessions over. Database processes have a second port too, but no service. */
   #records(): ProcessRecord[] {
     return this.#parts.table
       .all()

@@ -55,7 +55,7 @@ const SHOWN = 1_500;
 
 /**
  * Runs it to its end, as the only migrator. One that an earlier controller has started comes to its end before.
- * @throws UserError when it fails: only the user can mend that
+ * @throws UserError when it fails: only the user can correct that
  */
 export async function runMigrationCommand(
   command: MigrationCommand,

@@ -11,7 +11,7 @@ import type { App, Service } from '../../app/model.ts';
 import type { MigrationSet } from '../../migration/migration-set.ts';
 import { lastContract } from '../../migration/release-phase.ts';
 import { readMigrations } from '../../migration/source.ts';
-import { keySource } from '../../protocol/request-key.ts';
+import { sessionVariables } from '../../protocol/session-variables.ts';
 import type { Prepared, Standing } from '../platform.ts';
 import { requireProgram } from '../programs.ts';
 import { baseEnvironment, resolveEnvironments, type Surroundings } from './environment.ts';
@@ -79,7 +79,7 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
           ...own[service.name],
           ROUTER_URL: callsUrl(app, routerPorts.routerPort),
           ...defined({ DATABASE_URL: urls[service.name], LEDGER_URL: ledger?.url }),
-          ...(await sessionVariables(service, around.state)),
+          ...(await handOverVariables(service, around.state)),
         },
       ]),
     ),
@@ -214,17 +214,12 @@ function structureOf(
 }
 
 /** What the instances of a service that hands sessions over are told, less the port of each. */
-async function sessionVariables(
+async function handOverVariables(
   { name, stateful }: Service,
   state: StateFolder,
 ): Promise<Record<string, string>> {
   if (stateful?.handoff !== true) return {};
-  return {
-    HOLDFAST_SESSION_TOKEN_FILE: await sessionTokenFile(state, name),
-    HOLDFAST_SESSION_KEY: keySource(stateful.key),
-    HOLDFAST_SESSION_IDLE: String(stateful.idle),
-    HOLDFAST_SESSION_DRAIN: String(stateful.drain),
-  };
+  return sessionVariables(stateful, await sessionTokenFile(state, name), stateful.drain);
 }
 
 /**

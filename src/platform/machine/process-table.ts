@@ -5,6 +5,7 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import { failuresAfter } from '../../scaling/backoff.ts';
 import { openLog } from './log-file.ts';
@@ -27,6 +28,7 @@ export type NewRecord = Pick<ProcessRecord, 'id' | 'host' | 'port'> &
 
 /** How often adopted processes, whose end nobody reports, are looked at; ms. */
 const ADOPTED_POLL = 200;
+const END_POLL = 20;
 
 export class ProcessTable {
   readonly #folder: string;
@@ -130,6 +132,15 @@ export class ProcessTable {
   signal(id: string, signal: NodeJS.Signals): void {
     const identity = this.#records.get(id)?.identity;
     if (identity !== undefined && this.isRunning(id)) signalGroup(identity, signal);
+  }
+
+  /** Waits for the end of a process that was told to end. It is killed after `within` ms, or once `hurry` is aborted. */
+  async untilEnded(id: string, within: number, hurry: AbortSignal): Promise<void> {
+    const limit = AbortSignal.any([hurry, AbortSignal.timeout(within)]);
+    while (this.isRunning(id)) {
+      if (limit.aborted) this.signal(id, 'SIGKILL');
+      await sleep(END_POLL);
+    }
   }
 
   /** Signals the process alone, for programs that look after their children themselves. */

@@ -50,11 +50,6 @@ const LOOPBACK = ['127.0.0.1', '[::1]'];
 
 const isAny = (host: string): boolean => host === '0.0.0.0' || host === '::';
 
-/** Whether the service keeps its users' sessions where they are. */
-export function isStateful(app: App, service: string): boolean {
-  return app.services.some(({ name, stateful }) => name === service && stateful?.handoff === false);
-}
-
 function serverSpec(instance: InstanceObservation): ServerSpec[] {
   const { id: name, ordinal: id, host, port, state } = instance;
   if (state !== 'ready' && state !== 'unready' && state !== 'leaving') return [];

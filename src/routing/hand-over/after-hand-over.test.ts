@@ -5,7 +5,8 @@ import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { afterHandOver } from './after-hand-over.ts';
-import { assignmentOf, type CopiedTable } from './copied-table.ts';
+import { assignmentOf } from '../../../test/routing/assignment.ts';
+import type { CopiedTable } from './copied-table.ts';
 import { draftOf, followingTable } from './following-table.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 

@@ -5,7 +5,7 @@
  * one that started again has forgotten everything, whatever its id.
  */
 import type { Member, ToldTable } from '../../protocol/told-table.ts';
-import { NOBODY, type OwnerTable } from '../owner-table.ts';
+import type { OwnerTable } from '../owner-table.ts';
 
 export interface CopiedTable extends OwnerTable {
   /** Everyone the table names, in the order of `owners`, which has their ids. */
@@ -21,21 +21,8 @@ export interface CopiedTable extends OwnerTable {
   readonly secondSince: Uint32Array;
 }
 
-/** Who a slot belongs to, by incarnation; undefined for nobody. */
-export interface Assignment {
-  readonly owner: string | undefined;
-  readonly second: string | undefined;
-}
-
 export function isCopied(table: OwnerTable | undefined): table is CopiedTable {
   return table !== undefined && 'seconds' in table;
-}
-
-export function assignmentOf(table: CopiedTable, slot: number): Assignment {
-  return {
-    owner: table.members[table.slots[slot] ?? NOBODY]?.incarnation,
-    second: table.members[table.seconds[slot] ?? NOBODY]?.incarnation,
-  };
 }
 
 /** The table as instances know it. */

@@ -52,10 +52,6 @@ const publishedStructure = z.object({
 export type PublishedStructure = z.infer<typeof publishedStructure>;
 export type PublishedBackend = PublishedStructure['backends'][number];
 
-export function encodeStructure(structure: PublishedStructure): string {
-  return JSON.stringify(publishedStructure.parse(structure));
-}
-
 /** @throws OperationError when the text is not a structure */
 export function decodeStructure(text: string): PublishedStructure {
   const parsed = publishedStructure.safeParse(json(text));

@@ -1,7 +1,4 @@
-/**
- * The files that HAProxy starts from: its configuration, its scripts, and the map of each stateful service. They are
- * written before the running HAProxy is changed, so that one started from them is right at any moment.
- */
+/** The files that HAProxy starts from: its configuration, its scripts, and the map of each stateful service. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OwnerTable } from '../owner-table.ts';
@@ -14,6 +11,8 @@ export class RouterFiles {
   readonly #folder: string;
   /** Writes happen one after the other. */
   #writing: Promise<void> = Promise.resolve();
+  /** The configuration that was asked for last. */
+  #config: { readonly text: string; readonly written: Promise<void> } | undefined;
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -23,9 +22,17 @@ export class RouterFiles {
     return join(this.#folder, 'haproxy.cfg');
   }
 
-  /** @param judge is given the new file before it takes the old one's place, and throws when it must not */
+  /**
+   * Without a judge, the same text is not written twice in a row.
+   * @param judge gets the new file before it replaces the old one, and throws to prevent that
+   */
   async writeConfig(text: string, judge?: (file: string) => Promise<void>): Promise<void> {
-    await this.#write(this.config, text, judge);
+    if (judge !== undefined || this.#config?.text !== text)
+      this.#config = { text, written: this.#write(this.config, text, judge) };
+    await this.#config.written.catch((error: unknown) => {
+      this.#config = undefined;
+      throw error;
+    });
   }
 
   /** The scripts that configurations load. */

@@ -2,14 +2,12 @@
 import type { App } from '../../../app/model.ts';
 import { POD_SECURITY, pullSecrets, tolerations } from './pod-parts.ts';
 
-const LEAVE_DEAD_NODE = 5;
-
 export interface JobSpec {
   readonly app: App;
   readonly labels: Readonly<Record<string, string>>;
   /** After the first. */
   readonly tries: number;
-  /** Failures that no further try mends. */
+  /** Failures that no further try corrects. */
   readonly final?: readonly object[];
   /** Containers, and what they need. */
   readonly pod: Readonly<Record<string, unknown>>;
@@ -35,7 +33,7 @@ export function jobSpec({ app, labels, tries, final = [], pod }: JobSpec): objec
         automountServiceAccountToken: false,
         enableServiceLinks: false,
         ...pullSecrets(app),
-        tolerations: tolerations(LEAVE_DEAD_NODE),
+        tolerations: tolerations(),
         securityContext: POD_SECURITY,
         ...pod,
       },

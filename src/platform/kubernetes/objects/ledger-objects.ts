@@ -26,7 +26,6 @@ export interface LedgerInput {
 
 const PROCESSES = 2;
 const GRACE = 10;
-const LEAVE_DEAD_NODE = 5;
 const MEBIBYTE = 1024 ** 2;
 const SECRETS = '/var/run/holdfast-ledger';
 
@@ -101,7 +100,7 @@ function pod(app: App, images: Images, host: string): object {
     enableServiceLinks: false,
     ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
-    tolerations: tolerations(LEAVE_DEAD_NODE),
+    tolerations: tolerations(),
     topologySpreadConstraints: spread(selectorOf(app.name, 'ledger')),
     securityContext: POD_SECURITY,
     containers: [

@@ -22,7 +22,7 @@ export interface JobInput {
 /** `expand` leaves the contract to a Job of its own; `everything` is for a database that no version has worked on. */
 export type JobExtent = 'expand' | 'everything' | 'contract';
 
-/** Only a human can mend what makes the migrator end with this code. */
+/** Only a human can correct what makes the migrator end with this code. */
 const NEEDS_A_HUMAN = 2;
 /** Tries for what may pass by itself: a database that is away, a node that goes. */
 const TRIES = 20;

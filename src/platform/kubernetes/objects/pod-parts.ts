@@ -36,8 +36,10 @@ export function pullSecrets({ imagePullSecrets }: Pick<App, 'imagePullSecrets'>)
   return { imagePullSecrets: imagePullSecrets.map((name) => ({ name })) };
 }
 
-/** Seconds that a pod stays on a node that does not answer before it is replaced elsewhere. */
-export function tolerations(seconds: number): object[] {
+/** How long a pod stays on a node that does not answer, counted from when Kubernetes has noticed; s. */
+const LEAVE_DEAD_NODE = 5;
+
+export function tolerations(seconds = LEAVE_DEAD_NODE): object[] {
   return ['not-ready', 'unreachable'].map((what) => ({
     key: `node.kubernetes.io/${what}`,
     operator: 'Exists',

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { makeCertificate } from '../../../../test/support/certificates.ts';
 import { FULL, NAMESPACE, surroundings } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
-import { decodeStructure, encodeStructure } from '../../../routing/router/published-structure.ts';
+import { decodeStructure } from '../../../routing/router/published-structure.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { routerLayer } from './application-objects.ts';
 import type { Manifest } from './manifest.ts';
@@ -61,7 +61,7 @@ test('trusted proxies are published to the routers, and another list is another 
   const structureOf = (router: object): ReturnType<typeof routingStructure> =>
     routingStructure(secure(router), NAMESPACE);
   const trusting = structureOf({ trustedProxies: ['10.0.0.0/8', 'fd00::1'] });
-  assert.deepEqual(decodeStructure(encodeStructure(trusting)).trustedProxies, ['10.0.0.0/8', 'fd00::1']);
+  assert.deepEqual(decodeStructure(JSON.stringify(trusting)).trustedProxies, ['10.0.0.0/8', 'fd00::1']);
   const generations = [trusting, structureOf({}), structureOf({ trustedProxies: [] })].map(
     (s) => s.generation,
   );

@@ -27,7 +27,6 @@ export interface RouterInput {
 
 /** How long a router may finish requests that are under way; s. */
 const GRACE = 60;
-const LEAVE_DEAD_NODE = 5;
 const MEBIBYTE = 1024 ** 2;
 
 export function routerObjects(input: RouterInput): WantedObject[] {
@@ -125,7 +124,7 @@ function routerPod(app: App, images: Images, selector: Record<string, string>): 
     enableServiceLinks: false,
     ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
-    tolerations: tolerations(LEAVE_DEAD_NODE),
+    tolerations: tolerations(),
     topologySpreadConstraints: spread(selector),
     securityContext: POD_SECURITY,
     containers: [

@@ -136,7 +136,7 @@ test('passwords and data outlive the App unless told otherwise; what follows fro
   ]);
 });
 
-test('a Secret of the user that is missing, or lacks a key, is the user’s to mend', () => {
+test('a Secret of the user that is missing, or lacks a key, is the user’s to correct', () => {
   const app = appFromData({ ...FULL, database: { topology: 'single', existingSecret: 'mine' } });
   assert.throws(
     () => foundation(app, surroundings()),

@@ -3,7 +3,7 @@ import { UserError } from '../../../app/failure.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { migratorUser, serviceUser } from '../../../database/accounts.ts';
-import { keySource } from '../../../protocol/request-key.ts';
+import { sessionVariables } from '../../../protocol/session-variables.ts';
 import { namesOf, PORTS } from './names.ts';
 
 /** Keys of what the migrator works with, beside the URLs of the services, whose names have no dot. */
@@ -56,7 +56,7 @@ export function serviceEnvironment(app: App, service: Service): EnvVar[] {
   const given: EnvVar[] = [
     ...(service.isWorker ? [] : ADDRESS),
     { name: 'INSTANCE', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
-    ...sessionVariables(service),
+    ...handOverVariables(service),
     ...(app.database === undefined
       ? []
       : [databaseUrl(app, service.changesSchema ? MIGRATOR_KEY : service.name)]),
@@ -78,15 +78,13 @@ export const SESSION_TOKEN_FOLDER = '/var/run/holdfast-sessions';
 export const SESSION_TOKEN_FILE = `${SESSION_TOKEN_FOLDER}/token`;
 
 /** How an instance takes part in the hand-over. Its users leave before it is told to end, so it has no more time than others. */
-function sessionVariables({ stateful, stop }: Service): EnvVar[] {
+function handOverVariables({ stateful, stop }: Service): EnvVar[] {
   if (stateful?.handoff !== true) return [];
-  return [
-    { name: 'HOLDFAST_SESSION_PORT', value: String(PORTS.sessions) },
-    { name: 'HOLDFAST_SESSION_TOKEN_FILE', value: SESSION_TOKEN_FILE },
-    { name: 'HOLDFAST_SESSION_KEY', value: keySource(stateful.key) },
-    { name: 'HOLDFAST_SESSION_IDLE', value: String(stateful.idle) },
-    { name: 'HOLDFAST_SESSION_DRAIN', value: String(stop) },
-  ];
+  const variables = {
+    HOLDFAST_SESSION_PORT: String(PORTS.sessions),
+    ...sessionVariables(stateful, SESSION_TOKEN_FILE, stop),
+  };
+  return Object.entries(variables).map(([name, value]) => ({ name, value }));
 }
 
 /** `DATABASE_URL` with the account of a service, or of the migrator. */

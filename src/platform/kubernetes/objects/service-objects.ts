@@ -48,8 +48,6 @@ export const RELEASE_MARGIN = 30_000;
 const ROUTERS_HEAR = 5;
 /** In s. */
 const GRACE_MARGIN = seconds(END_MARGIN);
-/** How long a pod stays on a node that does not answer, counted from when Kubernetes has noticed; s. */
-const LEAVE_DEAD_NODE = 5;
 /** How long an instance that has started may take to say how it is; s. */
 const PATIENCE = 5;
 /** Nobody asks a worker how it is: one that runs for so long has started; s. */
@@ -156,7 +154,7 @@ function podSettings(service: Service): object {
     automountServiceAccountToken: false,
     enableServiceLinks: false,
     terminationGracePeriodSeconds: leave + seconds(stop) + GRACE_MARGIN,
-    tolerations: tolerations(LEAVE_DEAD_NODE),
+    tolerations: tolerations(),
     securityContext: POD_SECURITY,
   };
 }

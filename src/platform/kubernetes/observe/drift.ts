@@ -8,7 +8,7 @@ import type { Manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { differenceOf } from './difference.ts';
 
-/** Path of the first difference that an apply would mend; undefined when there is none. */
+/** Path of the first difference that an apply would correct; undefined when there is none. */
 export function driftOf(wanted: Manifest, live: KubeObject): string | undefined {
   const markOf = ({ metadata }: KubeObject): string | undefined =>
     metadata.annotations?.[ANNOTATIONS.applied];

@@ -210,6 +210,7 @@ function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): Migrations
     files: Object.keys(map?.data ?? {}).filter((file) => file.endsWith('.sql')).length,
     jobs: view.of<Job>('Job', input).filter(({ metadata }) => metadata.annotations?.[ANNOTATIONS.template]),
     pods,
+    now: input.now,
   });
   // A command tells nothing of what would wait for older versions to go.
   const isCommand = inForce.migrationSet !== undefined && migrationCommand(inForce.app) !== undefined;

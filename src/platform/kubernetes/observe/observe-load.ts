@@ -1,7 +1,7 @@
 /** How much the instances have to do whose number Holdfast itself has follow that: an autoscaler knows neither users nor requests. */
 import { defined } from '../../../app/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
-import type { InstanceLoad, LoadSample } from '../../../scaling/load.ts';
+import { followsPins, type InstanceLoad, type LoadSample } from '../../../scaling/load.ts';
 import type { LoadLooks } from '../../../scaling/load-looks.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { RouterStates } from '../router-states.ts';
@@ -46,14 +46,14 @@ async function servedRequests({ routers, states }: LoadInput): Promise<Map<strin
 }
 
 async function look(
-  { name, instances: limits, stateful }: Service,
+  service: Service,
   { instances, states }: LoadInput,
   served: ReadonlyMap<string, number>,
 ): Promise<[string, InstanceLoad][]> {
-  const own = instances.filter(({ service, state }) => service === name && state === 'ready');
+  const own = instances.filter((one) => one.service === service.name && one.state === 'ready');
   const loads = own.map(async ({ id, incarnation, session }): Promise<[string, InstanceLoad]> => {
-    const isPinned = limits.sessions !== undefined && stateful?.handoff === false;
-    const sessions = session?.answer?.sessions ?? (isPinned ? await states.users(name, id) : undefined);
+    const sessions =
+      session?.answer?.sessions ?? (followsPins(service) ? await states.users(service.name, id) : undefined);
     return [incarnation, defined({ requests: served.get(id), sessions })];
   });
   return Promise.all(loads);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Job, Pod } from './kinds.ts';
-import { isFinished, observeMigrations } from './observe-migrations.ts';
+import { isFinished, observeMigrations, startProblem } from './observe-migrations.ts';
 
 const SET = 'set1';
 
@@ -36,15 +36,18 @@ function pod(message: string | undefined, creationTimestamp: string): Pod {
 }
 
 function seen(jobs: readonly Job[], pods: readonly Pod[] = []): ReturnType<typeof observeMigrations> {
-  return observeMigrations({ set: SET, inForce: undefined, files: 3, jobs, pods });
+  return observeMigrations({ set: SET, inForce: undefined, files: 3, jobs, pods, now: 0 });
 }
 
 test('a set is unknown without its Job, runs with it, and is applied when that is complete', () => {
-  assert.deepEqual(observeMigrations({ set: undefined, inForce: undefined, files: 0, jobs: [], pods: [] }), {
-    state: 'none',
-    applied: 0,
-    pending: 0,
-  });
+  assert.deepEqual(
+    observeMigrations({ set: undefined, inForce: undefined, files: 0, jobs: [], pods: [], now: 0 }),
+    {
+      state: 'none',
+      applied: 0,
+      pending: 0,
+    },
+  );
   assert.deepEqual(seen([]), { state: 'unknown', applied: 0, pending: 3 });
   assert.equal(seen([job(SET)]).state, 'running');
   assert.deepEqual(seen([job(SET, 'Complete')]), { state: 'applied', set: SET, applied: 3, pending: 0 });
@@ -93,7 +96,7 @@ function told(report: object, of = `shop-migrate-${SET}`): Pod {
 }
 
 function contractOf(jobs: readonly Job[], pods: readonly Pod[] = []): unknown {
-  return observeMigrations({ set: 'set2', inForce: SET, files: 3, jobs, pods }).contract;
+  return observeMigrations({ set: 'set2', inForce: SET, files: 3, jobs, pods, now: 0 }).contract;
 }
 
 test('what is left for the contract is told by the Job of the set, or found out where its pod is gone', () => {
@@ -142,6 +145,7 @@ test('a set from an image is counted by its Job; what waits for the contract is 
   const count = (report: object, jobs: readonly Job[] = []): unknown => {
     const set = [job(SET, 'Complete'), ...jobs];
     const { applied, pending } = observeMigrations({
+      now: 0,
       set: SET,
       inForce: SET,
       files: 0,
@@ -161,4 +165,30 @@ test('a set from an image is counted by its Job; what waits for the contract is 
 test('what a Job tells the controller is not shown as its words', () => {
   const { progress } = seen([job(SET)], [told({ later: ['V3__less.sql'] })]);
   assert.equal(progress, undefined);
+});
+
+test('a Job counts as unable to start when its youngest pod says why, or after five minutes without a start', () => {
+  const made = '2026-01-01T00:00:00Z';
+  const own = { ...job(SET), metadata: { ...job(SET).metadata, creationTimestamp: made } };
+  const podWith = (status: NonNullable<Pod['status']>): Pod => ({ ...pod(undefined, made), status });
+  const after = (minutes: number, ...pods: Pod[]): string | undefined =>
+    startProblem(own, { pods, now: Date.parse(made) + minutes * 60_000 })?.match(/\((.*)\)/)?.[1];
+  const noNode = podWith({ conditions: [{ type: 'PodScheduled', status: 'False', message: '0/2 nodes' }] });
+  assert.equal(after(0, noNode), 'no node takes it: 0/2 nodes');
+  assert.deepEqual([after(4), after(6)], [undefined, 'see: kubectl describe job shop-migrate-set1']);
+  const creating = podWith({ phase: 'Pending' });
+  assert.deepEqual(
+    [after(4, creating), after(6, creating)],
+    [undefined, `see: kubectl describe pod pod-${made}`],
+  );
+  const works = podWith({
+    containerStatuses: [{ name: 'migrate', ready: true, restartCount: 0, state: { running: {} } }],
+  });
+  assert.equal(after(600, works), undefined);
+  assert.equal(
+    after(600, noNode, pod('no database', '2026-01-01T00:00:01Z')),
+    undefined,
+    'it is tried again',
+  );
+  assert.equal(startProblem(job(SET, 'Complete'), { pods: [noNode], now: 0 }), undefined);
 });

@@ -15,10 +15,14 @@ export interface MigrationsInput {
   readonly files: number;
   readonly jobs: readonly Job[];
   readonly pods: readonly Pod[];
+  /** Milliseconds since the epoch. */
+  readonly now: number;
 }
 
 /** The label by which a Job's pods are found. */
 const JOB_LABEL = 'batch.kubernetes.io/job-name';
+/** After this time a Job counts as unable to start, even if Kubernetes names no reason; ms. */
+const STARTS_WITHIN = 300_000;
 
 export function observeMigrations(input: MigrationsInput): MigrationsObservation {
   const { set, files } = input;
@@ -26,16 +30,19 @@ export function observeMigrations(input: MigrationsInput): MigrationsObservation
   if (set === undefined) return { state: 'none', applied: 0, pending: 0, ...contract };
   const jobs = input.jobs.filter((job) => !isContract(job));
   const other = jobs.find((job) => setOf(job) !== set && !isFinished(job));
-  if (other !== undefined)
-    return { state: 'running', ...defined({ set: setOf(other) }), applied: 0, pending: files, ...contract };
+  if (other !== undefined) {
+    const about = defined({ set: setOf(other), problem: startProblem(other, input) });
+    return { state: 'running', ...about, applied: 0, pending: files, ...contract };
+  }
   const job = jobs.find((candidate) => setOf(candidate) === set);
   return job === undefined
     ? { state: 'unknown', applied: 0, pending: files, ...contract }
     : { set, ...observeJob(job, input), ...contract };
 }
 
-function observeJob(job: Job, { files, jobs, pods }: MigrationsInput): Omit<MigrationsObservation, 'set'> {
-  if (!holds(job, 'Complete')) return { applied: 0, pending: files, ...observeWork(job, pods) };
+function observeJob(job: Job, input: MigrationsInput): Omit<MigrationsObservation, 'set'> {
+  const { files, jobs, pods } = input;
+  if (!holds(job, 'Complete')) return { applied: 0, pending: files, ...observeWork(job, input) };
   const { applied = files, pending = 0 } = reportOf(job, pods) ?? {};
   const isContracted = jobs.some(
     (other) => isContract(other) && setOf(other) === setOf(job) && holds(other, 'Complete'),
@@ -48,24 +55,55 @@ function observeJob(job: Job, { files, jobs, pods }: MigrationsInput): Omit<Migr
 /** Of a Job that is not complete. */
 function observeWork(
   job: Job,
-  pods: readonly Pod[],
+  input: MigrationsInput,
 ): { state: 'running'; progress?: string } | { state: 'held'; problem: string } {
-  const words = lastWords(podsOf(job, pods));
-  if (!holds(job, 'Failed')) return { state: 'running', ...defined({ progress: words }) };
+  const words = lastWords(podsOf(job, input.pods));
+  if (!holds(job, 'Failed'))
+    return { state: 'running', ...defined({ progress: startProblem(job, input) ?? words }) };
   return { state: 'held', problem: words ?? conditionOf(job, 'Failed')?.message ?? 'the Job failed' };
+}
+
+/**
+ * Why a Job does not start, and what to do; undefined for a Job that works, or has ended. Kubernetes never fails a Job whose
+ * pod has no image or no node, or can't be made. Such a Job would hold up every other set of files for ever.
+ */
+export function startProblem(
+  job: Job,
+  { pods, now }: Pick<MigrationsInput, 'pods' | 'now'>,
+): string | undefined {
+  const [pod] = youngestFirst(podsOf(job, pods));
+  if (isFinished(job) || (pod !== undefined && hasStarted(pod))) return undefined;
+  const why = (pod && podProblem(pod, new Set())?.text) ?? overdue(pod ?? job, now);
+  return (
+    why &&
+    `can't start (${why}). Remove the cause; if the Job itself is wrong, replace it: holdfast migrate run`
+  );
+}
+
+/** Only the events of a Job or a pod tell of a quota or a missing volume. */
+function overdue({ kind, metadata }: Job | Pod, now: number): string | undefined {
+  const age = now - (time(metadata.creationTimestamp) ?? now);
+  return age > STARTS_WITHIN ? `see: kubectl describe ${kind.toLowerCase()} ${metadata.name}` : undefined;
+}
+
+/** A pod that has failed counts too: its Job tries again, and fails in the end. */
+function hasStarted({ status }: Pod): boolean {
+  const { running, terminated } = status?.containerStatuses?.[0]?.state ?? {};
+  return status?.phase === 'Failed' || (running ?? terminated) !== undefined;
 }
 
 /**
  * What the Jobs of the set in force tell. Where the pod with their last words is gone, the Job of the contract finds
  * out: it does nothing when there is nothing to do.
  */
-function observeContract({ inForce: set, jobs, pods }: MigrationsInput): ContractObservation | undefined {
+function observeContract(input: MigrationsInput): ContractObservation | undefined {
+  const { inForce: set, jobs, pods } = input;
   if (set === undefined) return undefined;
   const own = jobs.filter((job) => setOf(job) === set);
   const job = own.find(isContract);
   const files = contractFiles(own, job, pods);
   if (job !== undefined && !holds(job, 'Complete'))
-    return { set, files: files ?? [], ...observeWork(job, pods) };
+    return { set, files: files ?? [], ...observeWork(job, input) };
   if (files === undefined) return { set, state: job === undefined ? 'unknown' : 'none', files: [] };
   if (files.length === 0) return { set, state: 'none', files };
   return { set, state: job === undefined ? 'pending' : 'applied', files };
@@ -107,11 +145,14 @@ function setOf(job: Job): string | undefined {
 
 /** What the youngest pod that has something to say says. */
 function lastWords(pods: readonly Pod[]): string | undefined {
-  const created = (pod: Pod): number => time(pod.metadata.creationTimestamp) ?? 0;
-  return pods
-    .toSorted((a, b) => created(b) - created(a))
+  return youngestFirst(pods)
     .map(wordsOf)
     .find((words) => words !== undefined && words !== '' && readReport(words) === undefined);
+}
+
+function youngestFirst(pods: readonly Pod[]): Pod[] {
+  const created = (pod: Pod): number => time(pod.metadata.creationTimestamp) ?? 0;
+  return pods.toSorted((a, b) => created(b) - created(a));
 }
 
 function wordsOf(pod: Pod): string | undefined {

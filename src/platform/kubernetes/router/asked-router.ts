@@ -7,7 +7,7 @@ import type {
 } from '../../../routing/router/runtime/haproxy-router.ts';
 import type { InstanceState, RoutedServerState, RouterState } from '../../../routing/router/router-state.ts';
 import type { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
-import { structureOf } from './router-plan.ts';
+import { structureOf } from './fleet-plan.ts';
 import type { Endpoint, RouterView } from './router-view.ts';
 import type { AskedRouter } from './state-api.ts';
 

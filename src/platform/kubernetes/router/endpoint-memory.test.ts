@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { alike } from '../../../routing/tables/member.ts';
 import { steadyTable } from '../../../routing/tables/steady.ts';
 import { EndpointMemory, VANISHED_KEPT, type ToldByHaproxy } from './endpoint-memory.ts';
-import { serverId } from './router-plan.ts';
+import { serverId } from './fleet-plan.ts';
 import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
 
 const structure = {

@@ -8,7 +8,7 @@
  * vanished, is down, and no table names it.
  */
 import type { ObservedBackend } from '../../../routing/router/runtime/haproxy-router.ts';
-import { serverId, type RunningRouter } from './router-plan.ts';
+import { serverId, type RunningRouter } from './fleet-plan.ts';
 import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
 import { TableMemory } from './table-memory.ts';
 

@@ -2,15 +2,30 @@
 import { defined } from '../../../app/defined.ts';
 import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import type { ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
-import { hasPins, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
+import { isPinning, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
+import type { RouterStructure } from '../../../routing/router/router-changes.ts';
 import { xxh32 } from '../../../protocol/xxh32.ts';
 import { PORTS } from '../objects/names.ts';
-import { serverId, wantedServers } from './router-plan.ts';
+import { freedIds, serverId, wantedServers } from './fleet-plan.ts';
 import { runtimeSocket, selfOf, type RouterSettings } from './router-settings.ts';
-import type { RouterView } from './router-view.ts';
+import type { RecalledView, RouterView } from './router-view.ts';
+
+/** @param ends the router is ending, so its clients should go elsewhere */
+export function routerStructure(
+  settings: RouterSettings,
+  view: RecalledView,
+  { present, ends }: { readonly present: ObservedRouter['backends']; readonly ends: boolean },
+): RouterStructure {
+  return {
+    spec: { ...routerSpec(settings, view, present), ends },
+    tableOf: (service) => view.tables.get(service),
+    freedOf: (backend) => freedIds(view, backend, present[backend.service]?.servers ?? []),
+    certificate: view.structure.tls && view.certificate?.pem,
+  };
+}
 
 /** The whole configuration; instances that are not ready keep the places that `present` has them in. */
-export function routerSpec(
+function routerSpec(
   settings: RouterSettings,
   view: RouterView,
   present: ObservedRouter['backends'],
@@ -46,7 +61,7 @@ function tlsSpec(tls: PublishedStructure['tls']): Pick<RouterSpec, 'tls'> {
 
 /** The ids of all endpoints by service with pins. */
 export function knownIds({ structure, endpoints }: RouterView): Map<string, number[]> {
-  const pinning = structure.backends.filter((backend) => hasPins({ backends: [backend] }));
+  const pinning = structure.backends.filter(isPinning);
   return new Map(
     pinning.map(({ service }) => [service, (endpoints.get(service) ?? []).map(({ uid }) => serverId(uid))]),
   );

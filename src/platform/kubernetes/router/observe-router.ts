@@ -2,7 +2,7 @@
 import type { HaproxyRouter, ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import { RouterUnreachable } from '../../../routing/router/runtime/runtime-socket.ts';
 import type { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
-import { doubtful, type RunningRouter } from './router-plan.ts';
+import { doubtful, type RunningRouter } from './fleet-plan.ts';
 import { silentPeers } from './silent-peers.ts';
 
 /** Undefined while it does not answer: it is starting, or has just died. */

@@ -1,29 +1,28 @@
 /**
- * Keeps HAProxy as it should be: in rounds it looks at what is published and seen and at what HAProxy says,
- * and carries the plan out. A round looks only at the present, so nothing is lost when one fails. Files are
- * written before the running HAProxy is changed; one that dies is started again from them.
+ * The loop of one router of a cluster. Each round reads what is published, asks HAProxy, and carries the plan out.
+ * A round looks only at the present, so nothing is lost when it fails. A HAProxy that dies is started again.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OperationError } from '../../../app/failure.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
-import { PINS_TIMEOUT, reloadInto } from '../../../routing/router/reload.ts';
+import { RouterChanges, type RouterStructure } from '../../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../../routing/router/router-files.ts';
-import { hasPins, type RouterSpec } from '../../../routing/router/config/router-spec.ts';
+import { hasPins } from '../../../routing/router/config/router-spec.ts';
 import { RuntimeSocket } from '../../../routing/router/runtime/runtime-socket.ts';
 import { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
-import { restartDelay, STABLE_AFTER } from '../../../scaling/backoff.ts';
+import { failuresAfter, restartDelay } from '../../../scaling/backoff.ts';
+import { requireProgram } from '../../programs.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointMemory, type ToldByHaproxy } from './endpoint-memory.ts';
-import { knownIds, refusedInstances, routerSpec } from './haproxy-spec.ts';
+import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
 import { observeRunning } from './observe-router.ts';
 import { untilPeersKnow } from './peer-introduction.ts';
-import { RouterChanges } from './router-changes.ts';
-import { awaitsOwners, doubtful, lacksOwners, planRouter, type RunningRouter } from './router-plan.ts';
+import { FleetChanges } from './fleet-changes.ts';
+import { awaitsOwners, doubtful, lacksOwners, planRouter, type RunningRouter } from './fleet-plan.ts';
 import { runtimeSocket, type RouterSettings } from './router-settings.ts';
 import type { RecalledView, RouterView } from './router-view.ts';
 import { untilDeserted } from './send-away.ts';
 import { StrayPins } from './stray-pins.ts';
-import { WrittenStructure } from './written-structure.ts';
 
 /** Between rounds without news; ms. */
 const REST = 1_000;
@@ -57,8 +56,8 @@ export class RouterDriver {
   readonly pins: SharedPins;
   readonly #parts: DriverParts;
   readonly #process: HaproxyProcess;
-  readonly #written: WrittenStructure;
   readonly #changes: RouterChanges;
+  readonly #fleet: FleetChanges;
   readonly #strays: StrayPins;
   readonly #memory = new EndpointMemory();
   #news = Promise.withResolvers<void>();
@@ -84,11 +83,18 @@ export class RouterDriver {
     this.pins = new SharedPins(socket);
     const files = new RouterFiles(folder);
     const { haproxy, pins } = this;
-    this.#written = new WrittenStructure({ files, haproxy, name, searchPath, log: parts.log });
     this.#changes = new RouterChanges({
       files,
       haproxy,
+      program: () => requireProgram('haproxy', searchPath),
+      isRunning: () => this.#process.isRunning,
+      signalReload: () => this.#process.signal('SIGUSR2'),
+    });
+    this.#fleet = new FleetChanges({
+      changes: this.#changes,
+      haproxy,
       pins,
+      log: parts.log,
       onRemoved: () => this.wake(),
       onError: (error, signal) => void this.#failed(error, signal),
     });
@@ -171,16 +177,17 @@ export class RouterDriver {
   async #bringAbout(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
     const steps = planRouter(view, running);
     const reloads = steps[0]?.kind === 'reload';
-    if (reloads && (await this.#mayReload(signal))) return this.#reload(view, running, signal);
-    if (!reloads) await this.#written.config(this.#spec(view, running.backends));
-    for (const step of steps) await this.#changes.apply(step, signal);
+    if (reloads && (await this.#mayReload(signal))) return this.#reload(view, signal);
+    if (!reloads) this.#reloadAwaited = undefined;
+    if (!reloads) await this.#changes.writeServers(this.#structure(view).spec);
+    for (const step of steps) await this.#fleet.apply(step, signal);
     return reloads ? SOON : this.#goOn(view, running, signal);
   }
 
   /** What is done once HAProxy is as it should be. @returns how long the next round has time, ms */
   async #goOn(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
     this.#tellRefused(refusedInstances(view, running.backends));
-    await this.#written.renewCertificate(view, signal);
+    await this.#fleet.renewCertificate(view, signal);
     this.#complete ||= (await this.#hasLearned(signal)) && !this.#waitsForOwners(view, running);
     if (!this.#complete || awaitsOwners(view, running)) return SOON;
     await this.#strays.sweep({ known: knownIds(view), freed: view.freed }, performance.now(), signal);
@@ -201,7 +208,7 @@ export class RouterDriver {
     const observed = await observeRunning(this.haproxy, this.pins, signal);
     if (observed === undefined) return undefined;
     this.#had = observed.backends;
-    return { ...observed, leaving: this.#changes.leaving };
+    return { ...observed, leaving: this.#fleet.leaving };
   }
 
   async #start(view: RouterView, signal: AbortSignal): Promise<number> {
@@ -213,7 +220,7 @@ export class RouterDriver {
     if (hasPins(view.structure)) await this.#introduce(signal);
     else this.#hasLesson = false;
     const current = this.#recall(this.#parts.view() ?? view, had);
-    await this.#written.structure(current, this.#spec(current, this.#had), this.#had);
+    await this.#changes.writeStructure(this.#structure(current));
     this.#complete = false;
     this.#startedAt = performance.now();
     this.#process.start();
@@ -223,7 +230,7 @@ export class RouterDriver {
 
   #died(): void {
     this.#complete = false;
-    this.#failures = performance.now() - this.#startedAt >= STABLE_AFTER ? 0 : this.#failures + 1;
+    this.#failures = failuresAfter({ readyAt: this.#startedAt, failures: this.#failures }, performance.now());
     this.wake();
   }
 
@@ -240,28 +247,26 @@ export class RouterDriver {
     this.#hasLesson = havePins;
   }
 
-  /** Not as long as pins would be lost, which a HAProxy that has just been started hands to none for a while. */
+  /** A router without pins does not wait: it has to reload soon after its start, to get to know the other routers. */
   async #mayReload(signal: AbortSignal): Promise<boolean> {
     this.#reloadAwaited ??= performance.now();
-    if (performance.now() - this.#reloadAwaited >= PINS_TIMEOUT) return true;
-    return (await this.pins.count(signal)) === 0 || (await this.haproxy.pinsSurviveReload(signal));
+    return (await this.pins.count(signal)) === 0 || this.#changes.mayReload(this.#reloadAwaited, signal);
   }
 
-  async #reload(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
+  async #reload(view: RecalledView, signal: AbortSignal): Promise<number> {
     this.#reloadAwaited = undefined;
     const { learned } = await this.pins.peers(signal);
     const isPinning = (await this.pins.count(signal)) > 0;
-    const spec = this.#spec(view, running.backends);
-    await this.#written.structure(view, spec, this.#had);
-    this.#parts.log(`takes over ${spec.generation}`);
-    await reloadInto(this.haproxy, spec.generation, () => this.#process.signal('SIGUSR2'), signal);
+    const structure = this.#structure(view);
+    await this.#changes.reload(structure, signal);
+    this.#parts.log(`takes over ${structure.spec.generation}`);
     // One that is still learning teaches nothing, and has nothing to teach.
     if (!learned && !isPinning) await this.pins.declareKnown(signal);
     return 0;
   }
 
-  #spec(view: RecalledView, present: ObservedRouter['backends']): RouterSpec {
-    return { ...routerSpec(this.#parts.settings, view, present), ends: this.#ends };
+  #structure(view: RecalledView): RouterStructure {
+    return routerStructure(this.#parts.settings, view, { present: this.#had, ends: this.#ends });
   }
 
   /** Of others that have only just been started themselves, HAProxy would wait 5 s for a lesson. */

@@ -1,7 +1,14 @@
 /** Which instance serves a user: by the published owner table, and by what the routers know of sessions. */
-import { UserError } from '../../../app/failure.ts';
 import type { App } from '../../../app/model.ts';
-import { explainKey, statefulServiceOf, type Explanation } from '../../../routing/explain.ts';
+import {
+  explainKey,
+  leavesIn,
+  requireTable,
+  statefulServiceOf,
+  type Explanation,
+  type KnownInstance,
+  type UserQuestion,
+} from '../../../routing/explain.ts';
 import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';
 import { instanceState, pinState, TOKEN_HEADER } from '../../../routing/router/router-state.ts';
 import { parseHistoryText } from '../../../routing/table-history.ts';
@@ -12,16 +19,6 @@ import { namesOf, PORTS, selectorOf } from '../objects/names.ts';
 import { conditionOf, type ConfigMap, type Pod, type Secret } from '../observe/kinds.ts';
 import type { AppRef } from './app-access.ts';
 
-export interface User {
-  readonly key: string;
-  /** Needed when more than one service keeps sessions. */
-  readonly service: string | undefined;
-  /** Instances that are added (`+1`) or removed (`-NAME`), if that is asked too. */
-  readonly changes: readonly string[];
-  /** How long instances that leave may keep their users yet, as far as is known; ms. */
-  readonly leavesIn?: Readonly<Record<string, number>>;
-}
-
 /** How long a router may take to answer; ms. */
 const ROUTER_TIMEOUT = 5_000;
 
@@ -30,21 +27,24 @@ export async function explainUser(
   client: KubeClient,
   ref: AppRef,
   app: App,
-  { key, service, changes, leavesIn }: User,
+  { key, service, changes, instances = [] }: UserQuestion & { readonly instances?: readonly KnownInstance[] },
 ): Promise<Explanation> {
   const name = statefulServiceOf(app, service);
   const owners = { namespace: ref.namespace, name: namesOf(ref.name).owners(name) };
   const data = (await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, owners))?.data;
   const text = data?.[TABLE_KEY];
-  if (text === undefined)
-    throw new UserError(`${name} has no owners yet: none of its instances has been ready`);
-  const table = decodeStoredText(text);
+  const table = requireTable(name, text === undefined ? undefined : decodeStoredText(text));
   const published = { history: parseHistoryText(data?.[HISTORY_KEY]), changes };
   try {
     const routers = await readyRouters(client, ref);
     const pin = await routers.pinOf(name, key);
     const users = changes.length === 0 ? {} : await routers.usersOf(name, table.owners);
-    return explainKey(table, key, { ...published, pin, leavesIn: leavesIn?.[pin ?? ''], users });
+    return explainKey(table, key, {
+      ...published,
+      pin,
+      leavesIn: leavesIn(pin, instances, Date.now()),
+      users,
+    });
   } catch (error) {
     if (!isForbidden(error)) throw error;
     const known = explainKey(table, key, published);

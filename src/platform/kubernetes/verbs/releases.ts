@@ -47,6 +47,6 @@ export function closedWay(
   const files = contract('files');
   return (
     `${Array.isArray(files) ? files.join(', ') : 'its contract'} is applied, so what was ready before can't work any more. ` +
-    'Give it back in a new migration, or go on with a release that mends what is in force'
+    'Give it back in a new migration, or go on with a release that corrects what is in force'
   );
 }

@@ -1,16 +1,25 @@
-/** Tries migrations again that have failed: without its Job, the controller makes it anew. */
+/** Tries migrations again by removing their Job. The controller makes a new Job if the migrations are still due. */
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES } from '../api/kube-object.ts';
 import { APP_LABEL } from '../objects/names.ts';
-import { conditionOf, type Job } from '../observe/kinds.ts';
+import { holds, type Job, type Pod } from '../observe/kinds.ts';
+import { startProblem } from '../observe/observe-migrations.ts';
 import type { AppRef } from './app-access.ts';
 
-/** Removes the Jobs that have failed, and no other. @returns how many there were */
-export async function retryMigrations(client: KubeClient, { namespace, name }: AppRef): Promise<number> {
-  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=migrations`;
-  const { items } = await client.list<Job>(RESOURCE_TYPES.Job, { namespace, labelSelector });
-  const failed = items.filter((job) => conditionOf(job, 'Failed')?.status === 'True');
-  for (const { metadata } of failed)
+/**
+ * Removes the Jobs that have failed or can't start, and no other. This skips no contract: the controller has noted that the
+ * contract has begun, and other files wait until its new Job has ended. @returns how many Jobs were removed
+ */
+export async function retryMigrations(
+  client: KubeClient,
+  { namespace, name }: AppRef,
+  now: number,
+): Promise<number> {
+  const own = { namespace, labelSelector: `${APP_LABEL}=${name},app.kubernetes.io/name=migrations` };
+  const { items: jobs } = await client.list<Job>(RESOURCE_TYPES.Job, own);
+  const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, own);
+  const stuck = jobs.filter((job) => holds(job, 'Failed') || startProblem(job, { pods, now }) !== undefined);
+  for (const { metadata } of stuck)
     await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
-  return failed.length;
+  return stuck.length;
 }

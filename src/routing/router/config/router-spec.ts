@@ -88,11 +88,16 @@ export interface ServerSpec {
   readonly state: 'ready' | 'drain';
 }
 
-interface Services {
-  readonly backends: readonly { readonly stateful?: { readonly pins?: boolean | undefined } | undefined }[];
+interface Service {
+  readonly stateful?: { readonly pins?: boolean | undefined } | undefined;
+}
+
+/** Whether the router pins the users of this service. */
+export function isPinning({ stateful }: Service): boolean {
+  return stateful !== undefined && stateful.pins !== false;
 }
 
 /** Whether users of any service are pinned. */
-export function hasPins({ backends }: Services): boolean {
-  return backends.some(({ stateful }) => stateful !== undefined && stateful.pins !== false);
+export function hasPins({ backends }: { readonly backends: readonly Service[] }): boolean {
+  return backends.some(isPinning);
 }

@@ -121,7 +121,6 @@ export class HaproxyRouter {
     } else if (present.address !== server.host || present.port !== server.port) {
       await this.#socket.ask(`set server ${at} addr ${server.host} port ${server.port}`, signal);
     }
-    await this.#socket.tell(`enable health ${at}`, signal);
     await this.readyServer(service, server.name, signal);
   }
 
@@ -130,7 +129,9 @@ export class HaproxyRouter {
     await this.#socket.tell(`set server ${service}/${name} state drain`, signal);
   }
 
+  /** Lets a server take requests. A server that was only half added has no checks yet, so they are turned on. */
   async readyServer(service: string, name: string, signal?: AbortSignal): Promise<void> {
+    await this.#socket.tell(`enable health ${service}/${name}`, signal);
     await this.#socket.tell(`set server ${service}/${name} state ready`, signal);
   }
 

@@ -15,6 +15,7 @@ import {
   pinnedIds,
   type ConfiguredPeer,
 } from './runtime-replies.ts';
+import { clearPins } from './running-pins.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 import { PINS_BACKEND, PINS_KNOWN_COMMAND } from '../config/wait-for-pins.ts';
 
@@ -101,9 +102,7 @@ export class SharedPins {
 
   /** Frees the users pinned to an id. */
   async clear(service: string, id: number, signal?: AbortSignal): Promise<void> {
-    const command = `clear table ${token(service, 'service')} data.server_id eq ${id}`;
-    const reply = await this.#socket.ask(command, signal);
-    if (reply !== '' && reply !== 'No such table') throw new CommandRefused(command, reply);
+    await clearPins(this.#socket, { service, serverId: id }, signal);
   }
 }
 

@@ -1,31 +1,27 @@
 /**
- * What has to be done so that HAProxy is as it should be: from what is published and seen, and what HAProxy
- * says of itself, to steps. Pure, and it looks only at the present.
+ * The plan of one router of a cluster. Pure. It finds the wanted servers in the endpoints and gives them to `planServers`.
+ * It adds what only routers of a cluster need: they share pins, and they get a table from the controller later than it was made.
  *
- * What always holds: a server comes before the table that names it; an instance that is not ready keeps the
- * place it has, and gets none; an instance of a stateful service keeps its users as long as it has a place,
- * and pins to it stop counting before it loses that.
+ * What always holds:
+ * - A server is added before the table that names it.
+ * - An instance that is not ready keeps its place in HAProxy, but gets no new one.
+ * - The pins to an instance stop counting before its server is removed.
  */
 import { xxh32 } from '../../../protocol/xxh32.ts';
 import type { ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import { slotCounts, type OwnerTable } from '../../../routing/owner-table.ts';
 import type { PublishedBackend } from '../../../routing/router/published-structure.ts';
-import { hasPins, type ServerSpec } from '../../../routing/router/config/router-spec.ts';
+import { hasPins, isPinning, type ServerSpec } from '../../../routing/router/config/router-spec.ts';
 import type { ConfiguredPeer, ObservedServer } from '../../../routing/router/runtime/runtime-replies.ts';
+import type { RouterChange } from '../../../routing/router/router-changes.ts';
+import { planServers } from '../../../routing/router/router-plan.ts';
 import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
 
 /** One change of the running HAProxy. */
 export type RouterStep =
+  | RouterChange
   /** Another structure, or a router to share pins with that it does not know. */
   | { readonly kind: 'reload' }
-  | {
-      readonly kind: 'add';
-      readonly service: string;
-      readonly stateful: boolean;
-      readonly server: ServerSpec;
-    }
-  | { readonly kind: 'drain'; readonly service: string; readonly name: string }
-  | { readonly kind: 'publish'; readonly table: OwnerTable }
   /** End the requests in flight at a server whose machine is dead. */
   | { readonly kind: 'cut'; readonly service: string; readonly name: string }
   /** Users pinned to these ids follow the table. */
@@ -33,8 +29,7 @@ export type RouterStep =
   /** The other routers are told that the users of these have been let go. */
   | { readonly kind: 'announce'; readonly ids: readonly number[] }
   /** Pins to these ids count. */
-  | { readonly kind: 'hold'; readonly service: string; readonly ids: readonly number[] }
-  | { readonly kind: 'remove'; readonly service: string; readonly name: string };
+  | { readonly kind: 'hold'; readonly service: string; readonly ids: readonly number[] };
 
 export interface RunningRouter extends ObservedRouter {
   /** The other routers in the configuration in force. */
@@ -77,12 +72,13 @@ export function planRouter(view: RecalledView, running: RunningRouter): RouterSt
 }
 
 function backendSteps(view: RecalledView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
+  const { changes, removals } = serverSteps(view, running, backend);
   return [
     ...pinSteps(view, running, backend, 'hold'),
-    ...serverSteps(view, running, backend),
+    ...changes,
     ...tableSteps(view, running, backend),
     ...pinSteps(view, running, backend, 'free'),
-    ...removals(view, running, backend),
+    ...removals,
     ...cuts(running, backend),
   ];
 }
@@ -152,26 +148,30 @@ function hostOf(address: string): string {
 const serversOf = (running: RunningRouter, service: string): readonly ObservedServer[] =>
   running.backends[service]?.servers ?? [];
 
-function serverSteps(view: RouterView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
+/** A server that is being removed is left alone until it is gone. */
+function serverSteps(
+  view: RouterView,
+  running: RunningRouter,
+  backend: PublishedBackend,
+): Record<'changes' | 'removals', RouterStep[]> {
   const { service } = backend;
-  const stateful = backend.stateful !== undefined;
   const present = serversOf(running, service);
-  return wantedServers(view, backend, present)
-    .servers.filter(({ name }) => !running.leaving.has(serverKey(service, name)))
-    .flatMap((server): RouterStep[] => {
-      const place = present.find(({ name }) => name === server.name);
-      const drains = server.state === 'drain' && !stateful;
-      // The name is in use by a pod that has gone: it is removed first.
-      if (place !== undefined && place.id !== server.id) return [];
-      if (drains) return place?.admin === 'ready' ? [{ kind: 'drain', service, name: server.name }] : [];
-      return isInPlace(server, place)
-        ? []
-        : [{ kind: 'add', service, stateful: stateful && backend.stateful?.pins !== false, server }];
-    });
-}
-
-function isInPlace({ host, port }: ServerSpec, place: ObservedServer | undefined): boolean {
-  return place?.admin === 'ready' && place.address === host && place.port === port;
+  const stays = ({ name }: { readonly name: string }): boolean =>
+    !running.leaving.has(serverKey(service, name));
+  const { changes, removals } = planServers({
+    wanted: wantedServers(view, backend, present).servers.filter(stays),
+    present: present.filter(stays).map((at) => ({ ...at, host: at.address, draining: at.admin !== 'ready' })),
+    isStateful: backend.stateful !== undefined,
+    isSame: (server, place) => server.id === place.id,
+  });
+  return {
+    changes: changes.map(({ kind, server }) =>
+      kind === 'add'
+        ? { kind, service, server: { ...server, stateful: isPinning(backend) } }
+        : { kind, service, name: server.name },
+    ),
+    removals: removals.map(({ name }) => ({ kind: 'remove', service, name })),
+  };
 }
 
 /** A table that is newer than the one in force. */
@@ -244,22 +244,13 @@ function pinSteps(
   backend: PublishedBackend,
   kind: 'free' | 'hold',
 ): RouterStep[] {
-  if (backend.stateful === undefined || backend.stateful.pins === false) return [];
+  if (!isPinning(backend)) return [];
   const { service } = backend;
   const wanted = freedIds(view, backend, serversOf(running, service));
   const freed = running.freed.get(service) ?? new Set<number>();
   const [these, without] = kind === 'free' ? [wanted, freed] : [freed, wanted];
   const ids = [...these].filter((id) => !without.has(id));
   return ids.length === 0 ? [] : [{ kind, service, ids }];
-}
-
-function removals(view: RouterView, running: RunningRouter, backend: PublishedBackend): RouterStep[] {
-  const { service } = backend;
-  const present = serversOf(running, service);
-  const wanted = new Set(wantedServers(view, backend, present).servers.map(({ id }) => id));
-  return present
-    .filter(({ name, id }) => !wanted.has(id) && !running.leaving.has(serverKey(service, name)))
-    .map(({ name }) => ({ kind: 'remove', service, name }));
 }
 
 /** Servers that are down while requests are in flight there: it may be that nobody will ever answer those. */

@@ -11,7 +11,7 @@ import {
   wantedServers,
   type RouterStep,
   type RunningRouter,
-} from './router-plan.ts';
+} from './fleet-plan.ts';
 import type { Endpoint, RecalledView } from './router-view.ts';
 
 const structure = {

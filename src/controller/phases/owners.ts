@@ -1,0 +1,101 @@
+/**
+ * Plans the owner table of a service without hand-over, on both platforms. Pure.
+ * Every instance that may have sessions is an owner, also one that does not answer just now. An instance that is dead or
+ * leaves is no owner.
+ */
+import type { Service, TableKind } from '../../app/model.ts';
+import type { BackendObservation, InstanceObservation } from '../../platform/observation.ts';
+import type { SharedStep } from '../../platform/step.ts';
+import { movedSlots, slotCounts, type OwnerTable } from '../../routing/owner-table.ts';
+import { kindOf, makeTable } from '../../routing/tables/make-table.ts';
+import { alike, type Member } from '../../routing/tables/member.ts';
+import { WARM, warmingMembers } from '../../routing/warm-up.ts';
+import type { PhaseInput } from '../phase.ts';
+import { ownersReason } from './owners-reason.ts';
+
+/** Publishes a table when the instances have changed, or when the router has another epoch than the stored table. */
+export function planOwners(
+  service: Service,
+  instances: readonly InstanceObservation[],
+  input: PhaseInput,
+): SharedStep[] {
+  const table = input.tables[service.name];
+  const backend = input.observed.router.backends[service.name] ?? { servers: [] };
+  const owners = new Set(table?.owners);
+  const candidates = instances.filter((i) => isMember(i, backend, owners));
+  const members = membersOf(service, candidates, { table, now: input.observed.now });
+  const planned = plannedTable(table, service, members);
+  if (planned === undefined) return [];
+  // The router is ahead when the stored tables were lost. A new table must not get an epoch that the router has used.
+  const inForce = backend.epoch ?? 0;
+  const next = inForce > (table?.epoch ?? 0) ? { ...planned, epoch: inForce + 1 } : planned;
+  if (next === table && inForce === table.epoch) return [];
+  const moved = movedSlots(table, next);
+  return [{ kind: 'publish-table', table: next, moved, reason: ownersReason(table, members, instances) }];
+}
+
+/** The instances with the weights that they are to have now. */
+export function membersOf(
+  { stateful }: Service,
+  instances: readonly InstanceObservation[],
+  { table, now }: { readonly table: OwnerTable | undefined; readonly now: number },
+): Member[] {
+  const candidates = instances.map(({ id, state, since, startedAt }) => ({
+    id,
+    readyFor: state === 'ready' ? now - since : undefined,
+    runsFor: now - startedAt,
+  }));
+  return warmingMembers(table, candidates, stateful?.warmup ?? 0);
+}
+
+/** Without any instance the last table stays, so that each instance that comes back gets its former users. */
+function plannedTable(
+  table: OwnerTable | undefined,
+  { name, stateful }: Service,
+  members: readonly Member[],
+): OwnerTable | undefined {
+  const kind = stateful?.table ?? 'steady';
+  if (members.length === 0 || isFor(table, kind, members)) return table;
+  const areAlike = members.every(({ weight }) => weight === WARM);
+  return makeTable(kind, table, name, areAlike ? alike(members.map(({ id }) => id)) : members);
+}
+
+/** Whether the table was made for these members. Then no new table has to be computed. */
+function isFor(
+  table: OwnerTable | undefined,
+  kind: TableKind,
+  members: readonly Member[],
+): table is OwnerTable {
+  return (
+    table !== undefined &&
+    kindOf(table) === kind &&
+    table.owners.length === members.length &&
+    members.every(({ id, weight }) => weight === WARM && table.owners.includes(id)) &&
+    (kind !== 'steady' || isEven(table))
+  );
+}
+
+/** A table is uneven while an instance warms up. */
+function isEven(table: OwnerTable): boolean {
+  const counts = slotCounts(table);
+  return Math.max(...counts) - Math.min(...counts) <= 1;
+}
+
+function isMember(
+  instance: InstanceObservation,
+  backend: BackendObservation,
+  owners: ReadonlySet<string>,
+): boolean {
+  switch (instance.state) {
+    case 'ready':
+      return owners.has(instance.id) || backend.servers.some((s) => s.name === instance.id);
+    // After a restart of everything the former owners come back one after the other.
+    case 'starting':
+    case 'unready':
+      return owners.has(instance.id);
+    case 'leaving':
+    case 'stopping':
+    case 'dead':
+      return false;
+  }
+}

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { planServers, type WantedServer } from './router-plan.ts';
+
+const SERVER = { name: 'a', host: '10.0.0.1', port: 8080, process: 1 };
+const PLACES = {
+  absent: [],
+  ready: [{ ...SERVER, draining: false }],
+  draining: [{ ...SERVER, draining: true }],
+  moved: [{ ...SERVER, port: 9090, draining: false }],
+  replaced: [{ ...SERVER, process: 2, draining: false }],
+};
+
+/** The plan for each of `PLACES`, in their order. */
+function plans(state: WantedServer['state'] | undefined, isStateful: boolean): string[] {
+  return Object.values(PLACES).map((present) => {
+    const wanted = state === undefined ? [] : [{ ...SERVER, state }];
+    const plan = planServers({ wanted, present, isStateful, isSame: (a, b) => a.process === b.process });
+    return [...plan.changes.map(({ kind }) => kind), ...plan.removals.map(() => 'remove')].join();
+  });
+}
+
+test('a ready server is added, or opened again; another process of its name is removed first', () => {
+  for (const isStateful of [false, true])
+    assert.deepEqual(plans('ready', isStateful), ['add', '', 'undrain', 'add', 'remove']);
+});
+
+test('a stateless server that leaves is drained once, and a stateful one stays open for its users', () => {
+  assert.deepEqual(plans('drain', false), ['', 'drain', '', 'drain', 'remove']);
+  assert.deepEqual(plans('drain', true), plans('ready', true));
+});
+
+test('a server that is to stay unchanged is neither added nor opened, and one that is not wanted is removed', () => {
+  for (const isStateful of [false, true]) {
+    assert.deepEqual(plans('unchanged', isStateful), ['', '', '', '', 'remove']);
+    assert.deepEqual(plans(undefined, isStateful), ['', 'remove', 'remove', 'remove', 'remove']);
+  }
+});

@@ -1,0 +1,15 @@
+/** The incarnations that own a slot and its copy. */
+import type { CopiedTable } from '../../src/routing/hand-over/copied-table.ts';
+import { NOBODY } from '../../src/routing/owner-table.ts';
+
+export interface Assignment {
+  readonly owner: string | undefined;
+  readonly second: string | undefined;
+}
+
+export function assignmentOf(table: CopiedTable, slot: number): Assignment {
+  return {
+    owner: table.members[table.slots[slot] ?? NOBODY]?.incarnation,
+    second: table.members[table.seconds[slot] ?? NOBODY]?.incarnation,
+  };
+}
