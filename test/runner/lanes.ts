@@ -1,23 +1,43 @@
 /** Work that goes on side by side, in its order, with so many at once. */
 
-/**
- * Calls `done` with each result as it comes. The first rejection is passed on, and nothing new is begun after it.
- * @param waiting is emptied; a later call with the same list adds lanes
- */
+export interface Lanes {
+  /** So many pieces of work are always under way. */
+  readonly least: number;
+  /** @default least */
+  readonly most?: number;
+  /** Resolves when there is room for one more beyond `least`. */
+  readonly untilRoom?: (signal: AbortSignal) => Promise<void>;
+}
+
+/** Calls `done` with each result as it comes. The first rejection is passed on, and nothing new is begun after it. */
 export async function inLanes<Work, Result>(
-  waiting: Work[],
-  lanes: number,
+  all: readonly Work[],
+  { least, most = least, untilRoom }: Lanes,
   run: (work: Work) => Promise<Result>,
   done: (result: Result) => void,
 ): Promise<void> {
-  const lane = async (): Promise<void> => {
-    for (let work = waiting.shift(); work !== undefined; work = waiting.shift())
-      try {
-        done(await run(work));
-      } catch (error) {
-        waiting.length = 0;
-        throw error;
+  const underWay = new Set<Promise<void>>();
+  for (const work of all) {
+    if (underWay.size >= least) await untilTurn();
+    const running: Promise<void> = run(work).then((result) => {
+      underWay.delete(running);
+      done(result);
+    });
+    underWay.add(running);
+  }
+  await Promise.all(underWay);
+
+  async function untilTurn(): Promise<void> {
+    const over = new AbortController();
+    const room = untilRoom?.(over.signal).then(() => true);
+    room?.catch(() => undefined);
+    try {
+      while (underWay.size >= least) {
+        const extra = room === undefined || underWay.size >= most ? [] : [room];
+        if ((await Promise.race([...underWay, ...extra])) === true) return;
       }
-  };
-  await Promise.all(Array.from({ length: lanes }, lane));
+    } finally {
+      over.abort();
+    }
+  }
 }

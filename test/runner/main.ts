@@ -9,8 +9,9 @@ import { join } from 'node:path';
 import { environment, installPrograms, root, run } from '../../scripts/set-up.js';
 import { compile } from './compiled.ts';
 import { holdClusters } from './held-clusters.ts';
+import { untilIdle } from './idle-processors.ts';
 import { alone, here, lint, together } from './jobs.ts';
-import { inLanes } from './lanes.ts';
+import { inLanes, type Lanes } from './lanes.ts';
 import { summary, type Outcome } from './outcome.ts';
 import { runJob, type Job } from './process-run.ts';
 import { makeServerData } from './server-data.ts';
@@ -21,9 +22,10 @@ const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
 /** Without rights to a network and processes of its own, a file needs the machine for itself. */
 const IS_ROOT = process.getuid?.() === 0;
 /** Some tests compute while others wait for servers: more files than processors keep those busy. */
-const LANES = IS_SOAK || !IS_ROOT ? 1 : availableParallelism() + 1;
-/** So many more take the place of the cluster when it has ended. */
-const LANES_AFTER_CLUSTER = LANES === 1 ? 0 : 2;
+const LANES: Lanes =
+  IS_SOAK || !IS_ROOT
+    ? { least: 1 }
+    : { least: availableParallelism() + 1, most: 4 * availableParallelism(), untilRoom: untilIdle };
 /** Processes for the tests that only compute. */
 const COMPUTING = 2;
 const CLUSTERS = IS_SOAK ? 2 : 1;
@@ -65,7 +67,7 @@ function testFiles(): string[] {
 async function runAll(): Promise<void> {
   const computing = files.filter((file) => needOf(file) === 'packages');
   const checks = [...(parts.length === 0 ? [lint] : []), ...together(computing, COMPUTING)];
-  await inLanes(checks, checks.length, (job) => runHere(job), tell);
+  await inLanes(checks, { least: checks.length }, (job) => runHere(job), tell);
   if (outcomes.every(({ isGreen }) => isGreen)) await runTheOthers();
   process.stdout.write(summary(outcomes, (performance.now() - started) / 1000));
   if (!outcomes.every(({ isGreen }) => isGreen)) process.exitCode = 1;
@@ -87,9 +89,8 @@ async function runTheOthers(): Promise<void> {
   ]);
   const env = { HOLDFAST_TEST_COMPILED: compiled, HOLDFAST_TEST_DATA: data };
   const onMachine = files.filter((file) => ['programs', 'helm'].includes(needOf(file)));
-  const waiting = onMachine.map(IS_ROOT ? alone : here);
-  const work = (lanes: number): Promise<void> => inLanes(waiting, lanes, (job) => runHere(job, env), tell);
-  await Promise.all([work(LANES), runOnClusters(env).then(() => work(LANES_AFTER_CLUSTER))]);
+  const jobs = onMachine.map(IS_ROOT ? alone : here);
+  await Promise.all([inLanes(jobs, LANES, (job) => runHere(job, env), tell), runOnClusters(env)]);
 }
 
 async function runOnClusters(env: Readonly<Record<string, string>>): Promise<void> {
@@ -97,7 +98,7 @@ async function runOnClusters(env: Readonly<Record<string, string>>): Promise<voi
   if (onCluster.length === 0) return;
   await using clusters = await holdClusters(process.env, CLUSTERS);
   const all = { ...env, ...clusters.env };
-  await inLanes(onCluster.map(here), clusters.count, (job) => runHere(job, all), tell);
+  await inLanes(onCluster.map(here), { least: clusters.count }, (job) => runHere(job, all), tell);
 }
 
 function runHere(job: Job, env: Readonly<Record<string, string>> = {}): Promise<Outcome> {
