@@ -54,7 +54,9 @@ export function partsOf(status: ShownStatus): PartProgress[] {
       return {
         name: service.name,
         done: service.wanted > 0 && others.length === 0 && service.ready >= service.wanted,
-        failed: service.instances.some((i) => i.failed && i.state !== 'ready'),
+        failed:
+          service.instances.some((i) => i.failed && i.state !== 'ready') ||
+          (status.state === 'failing' && ready.length > 0 && service.copies?.silent.length === ready.length),
         text:
           others.length === 0 && service.ready > 0
             ? addresses

@@ -16,6 +16,7 @@ import { WARM } from '../routing/warm-up.ts';
 import type { Desired } from './desired.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import type { Waiting } from './phase.ts';
+import { speaksNoHandOver } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
 
 export interface InstanceStatus {
@@ -143,8 +144,10 @@ export function statusOf(input: StatusInput): Status {
 }
 
 /** Something is wrong that waiting alone will hardly correct. */
-function hasFailed({ desired, observed }: StatusInput): boolean {
+function hasFailed(input: StatusInput): boolean {
+  const { desired, observed } = input;
   return (
+    desired.inForce?.app.services.some((service) => speaksNoHandOver(service, input)) === true ||
     observed.migrations.state === 'held' ||
     observed.database.state === 'failed' ||
     observed.ledger?.state === 'failed' ||

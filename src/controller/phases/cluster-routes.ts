@@ -4,11 +4,10 @@
  */
 import type { Service } from '../../app/model.ts';
 import type { ClusterStep } from '../../platform/step.ts';
-import { STEP_SIZES } from '../../routing/hand-over/slots-at-a-time.ts';
-import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
+import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { planObjects } from './objects.ts';
 import { planOwners } from './owners.ts';
-import { planSessions } from './sessions.ts';
+import { PACES, planSessions, unsettledSessions } from './sessions.ts';
 
 export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
   const { wanted, inForce = wanted } = input.desired;
@@ -22,21 +21,8 @@ export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
   return { steps: [...steps, ...owners], waiting: [...waiting, ...router, ...sessions] };
 }
 
-function unsettledSessions({ name, stateful }: Service, input: PhaseInput): Waiting[] {
-  const reason = stateful?.handoff === true ? unsettledReason(name, input) : undefined;
-  return reason === undefined ? [] : [{ part: name, reason }];
-}
-
-/** Between two steps of a hand-over there may be none to take: it is not over then. */
-function unsettledReason(name: string, { observed, tables }: PhaseInput): string | undefined {
-  const work = observed.handOvers?.[name];
-  if (work?.isBusy === true || work?.isPublishing === true) return 'hands sessions over';
-  const isServed = observed.instances.some(({ service, state }) => service === name && state === 'ready');
-  return isServed && tables[name] === undefined ? 'no instance has users yet' : undefined;
-}
-
 function ownersOf(service: Service, input: PhaseInput): ClusterStep[] {
-  if (service.stateful?.handoff === true) return planSessions(service, input, STEP_SIZES.cluster);
+  if (service.stateful?.handoff === true) return planSessions(service, input, PACES.cluster);
   const own = input.observed.instances.filter((instance) => instance.service === service.name);
   return planOwners(service, own, input);
 }

@@ -6,18 +6,19 @@ import { listeningServices } from '../../app/listening-services.ts';
 import type { Service } from '../../app/model.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { MachineStep, ProcessStep } from '../../platform/step.ts';
-import { STEP_SIZES } from '../../routing/hand-over/slots-at-a-time.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { hasSameAddress, planServers, type WantedServer } from '../../routing/router/router-plan.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planOwners } from './owners.ts';
-import { planSessions } from './sessions.ts';
+import { PACES, planSessions, unsettledSessions } from './sessions.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
-  const handsOver = input.desired.inForce?.app.services.filter(({ stateful }) => stateful?.handoff === true);
-  const sessions = handsOver?.flatMap((service) => planSessions(service, input, STEP_SIZES.machine)) ?? [];
-  return { steps: [...routes.steps, ...sessions], waiting: routes.waiting };
+  const services = input.desired.inForce?.app.services ?? [];
+  const handsOver = services.filter(({ stateful }) => stateful?.handoff === true);
+  const sessions = handsOver.flatMap((service) => planSessions(service, input, PACES.machine));
+  const unsettled = handsOver.flatMap((service) => unsettledSessions(service, input));
+  return { steps: [...routes.steps, ...sessions], waiting: [...routes.waiting, ...unsettled] };
 }
 
 function planRouter(input: PhaseInput): PhasePlan<MachineStep> {

@@ -5,14 +5,13 @@ import type { InstanceObservation, InstanceState, Observation } from '../../plat
 import type { SessionStep } from '../../platform/step.ts';
 import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
 import { afterHandOver } from '../../routing/hand-over/after-hand-over.ts';
-import { STEP_SIZES } from '../../routing/hand-over/slots-at-a-time.ts';
 import { slotCounts } from '../../routing/owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import type { PhaseInput } from '../phase.ts';
 import { planRoutes } from './routes.ts';
 import { planServices } from './services.ts';
-import { planSessions } from './sessions.ts';
+import { PACES, planSessions, speaksNoHandOver, type Pace } from './sessions.ts';
 
 const app = parseApp(
   'name: shop\nservices: { login: { run: x, stateful: { key: { header: x-user }, handoff: true } } }',
@@ -26,6 +25,8 @@ class Place {
   readonly instances = new Map<string, InstanceObservation>();
   table: CopiedTable | undefined;
   routerEpoch = 0;
+  now = 10;
+  pace: Pace = PACES.cluster;
   isBusy = false;
   isRouterThere = true;
   missing: Member[] = [];
@@ -59,7 +60,7 @@ class Place {
       return { name: id, host, port, up: true, draining: false, requests: 0, pins: 0 };
     });
     const observed: Observation = {
-      now: 10,
+      now: this.now,
       database: { state: 'none' },
       migrations: { state: 'none', applied: 0, pending: 0 },
       instances: [...this.instances.values()],
@@ -81,7 +82,7 @@ class Place {
   }
 
   steps(): SessionStep[] {
-    return login === undefined ? [] : planSessions(login, this.input(), STEP_SIZES.cluster);
+    return login === undefined ? [] : planSessions(login, this.input(), this.pace);
   }
 
   apply(step: SessionStep): void {
@@ -130,6 +131,55 @@ test('the first table is for those who are ready, and says so to everybody', () 
     ['publish-table'],
   );
   assert.deepEqual(place.table?.owners, ['login-1']);
+});
+
+test('on a machine the first owner waits a second for one that starts with it, so nothing is handed over', () => {
+  for (const place of [new Place(), settled()]) {
+    place.pace = PACES.machine;
+    const before = place.table;
+    place.set(1, 'ready', 2);
+    place.set(2, 'starting', 2);
+    place.settle();
+    assert.equal(place.table, before);
+    assert.deepEqual(planRoutes(place.input()).waiting, [
+      { part: 'login', reason: 'no instance has users yet' },
+    ]);
+    place.set(2, 'ready', 2);
+    assert.ok(place.settle().every(({ kind }) => kind !== 'hand-over'));
+    assert.deepEqual(place.table?.owners, ['login-1', 'login-2']);
+  }
+});
+
+test('the first owner does not wait longer, and the second owner of a dead instance does not wait at all', () => {
+  const [first, later] = [new Place(), settled()];
+  first.now = PACES.machine.gatherFor;
+  for (const place of [first, later]) {
+    place.pace = PACES.machine;
+    place.set(1, 'ready');
+    place.set(2, 'starting', 2);
+    place.settle();
+    assert.deepEqual(place.table?.owners, ['login-1']);
+  }
+});
+
+test('instances that have never answered the protocol are named, and have failed once their time to start is over', () => {
+  const place = new Place();
+  for (const ordinal of [1, 2]) place.set(ordinal, 'ready', 1, false);
+  for (const [id, instance] of place.instances)
+    place.instances.set(id, { ...instance, session: { isSilent: true } });
+  assert.match(planRoutes(place.input()).waiting[0]?.reason ?? '', /do not answer the hand-over protocol/);
+  assert.equal(speaksNoHandOver(login, place.input()), false);
+  place.now = login.health.start + 1;
+  assert.equal(speaksNoHandOver(login, place.input()), true);
+  place.set(1, 'ready');
+  assert.equal(speaksNoHandOver(login, place.input()), false);
+});
+
+test('an application is not ready between two steps of a hand-over', () => {
+  const place = settled();
+  assert.deepEqual(planRoutes(place.input()), { steps: [], waiting: [] });
+  place.isBusy = true;
+  assert.deepEqual(planRoutes(place.input()).waiting, [{ part: 'login', reason: 'hands sessions over' }]);
 });
 
 test('a new instance is told the table before it gets a slot', () => {

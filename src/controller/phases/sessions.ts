@@ -9,15 +9,29 @@ import type { HandOverActivity, InstanceObservation } from '../../platform/obser
 import type { SessionStep } from '../../platform/step.ts';
 import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
 import { nextChange } from '../../routing/hand-over/next-change.ts';
-import type { StepSizes } from '../../routing/hand-over/slots-at-a-time.ts';
+import { STEP_SIZES, type StepSizes } from '../../routing/hand-over/slots-at-a-time.ts';
 import type { Participant, Situation } from '../../routing/hand-over/situation.ts';
 import { movedSlots, type OwnerTable } from '../../routing/owner-table.ts';
 import type { Member } from '../../protocol/told-table.ts';
-import type { PhaseInput } from '../phase.ts';
+import type { PhaseInput, Waiting } from '../phase.ts';
+
+export interface Pace {
+  readonly stepSizes: StepSizes;
+  /** How long the first owners wait for instances that are still starting; ms. */
+  readonly gatherFor: number;
+}
+
+/** On a cluster an instance gets its whole share in one step, so waiting for it would save little. */
+export const PACES = {
+  machine: { stepSizes: STEP_SIZES.machine, gatherFor: 1_000 },
+  cluster: { stepSizes: STEP_SIZES.cluster, gatherFor: 0 },
+} as const satisfies Record<string, Pace>;
 
 /** What is due for the sessions of one service. */
-export function planSessions(service: Service, input: PhaseInput, stepSizes: StepSizes): SessionStep[] {
+export function planSessions(service: Service, input: PhaseInput, pace: Pace): SessionStep[] {
+  const { stepSizes, gatherFor } = pace;
   const view = viewOf(service, input);
+  if (awaitsOthers(view, input.observed.now, gatherFor)) return tellAll(view);
   const change = nextChange({ ...situationOf(service, view), stepSizes });
   if (change?.kind === 'publish') {
     const { table, reason } = change;
@@ -25,6 +39,56 @@ export function planSessions(service: Service, input: PhaseInput, stepSizes: Ste
   }
   const told = tellAll(view);
   return change === undefined ? [...told, ...followAgain(view)] : [...told, change];
+}
+
+/** Between two steps of a hand-over there may be none to take. The hand-over is not over then. */
+export function unsettledSessions(service: Service, input: PhaseInput): Waiting[] {
+  if (service.stateful?.handoff !== true) return [];
+  const view = viewOf(service, input);
+  if (view.isTelling) return [{ part: service.name, reason: 'hands sessions over' }];
+  const ready = readyWithoutOwners(view);
+  if (ready.length === 0) return [];
+  if (ready.every(isMute)) return [{ part: service.name, reason: MUTE }];
+  // Users may still go by a table from before the service handed sessions over.
+  const isPinned = view.stored !== undefined && view.inForce === undefined;
+  return isPinned ? [] : [{ part: service.name, reason: 'no instance has users yet' }];
+}
+
+const MUTE =
+  'its instances do not answer the hand-over protocol; let them speak it (holdfast session check), or remove `handoff: true`';
+
+/** Whether the instances have had their time to start, and have never answered. Each user would come to a random one. */
+export function speaksNoHandOver(service: Service, input: Seen): boolean {
+  const ready = service.stateful?.handoff === true ? readyWithoutOwners(viewOf(service, input)) : [];
+  const isLate = ({ startedAt }: InstanceObservation): boolean =>
+    input.observed.now - startedAt > service.health.start;
+  return ready.length > 0 && ready.every(isMute) && ready.every(isLate);
+}
+
+function isMute({ session }: InstanceObservation): boolean {
+  return session?.isSilent === true && session.answer === undefined;
+}
+
+function readyWithoutOwners(view: ServiceView): InstanceObservation[] {
+  return hasOwners(view) ? [] : view.instances.filter(({ state }) => state === 'ready');
+}
+
+/** Whether the table names somebody who has not ended. */
+function hasOwners(view: ServiceView): boolean {
+  const participants = participantsOf(view);
+  return view.inForce?.members.some(({ incarnation }) => participants.has(incarnation)) === true;
+}
+
+/**
+ * Instances that start together get ready a moment apart. If the first one took all slots, it would have to copy them and
+ * hand half of them over right after that.
+ */
+function awaitsOthers(view: ServiceView, now: number, gatherFor: number): boolean {
+  if (hasOwners(view)) return false;
+  const coming = view.instances.filter(({ state }) => state === 'starting' || state === 'ready');
+  const there = coming.filter((instance) => participant(instance, view) !== undefined);
+  const isEarly = there.every(({ since }) => now >= since && now - since < gatherFor);
+  return there.length > 0 && there.length < coming.length && isEarly;
 }
 
 /** A router that was started again, or was not told before a controller ended. */
@@ -50,7 +114,9 @@ interface ServiceView {
   readonly isTelling: boolean;
 }
 
-function viewOf({ name }: Service, { observed, tables }: PhaseInput): ServiceView {
+type Seen = Pick<PhaseInput, 'observed' | 'tables'>;
+
+function viewOf({ name }: Service, { observed, tables }: Seen): ServiceView {
   const stored = tables[name];
   const backend = observed.router.backends[name];
   const activity = observed.handOvers?.[name] ?? { isBusy: false, isPublishing: false, postponed: [] };
