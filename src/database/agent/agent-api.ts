@@ -39,7 +39,7 @@ export function agentApi(agent: Pick<DatabaseAgent, 'state' | 'member' | 'metric
     const { member } = agent;
     const isEncrypted = c.env.incoming.socket instanceof TLSSocket;
     const secret = /^Bearer (.*)$/.exec(c.req.header('authorization') ?? '')?.[1] ?? '';
-    if (member === undefined || !(await member.mayCopy({ secret, isEncrypted })))
+    if (member === undefined || !(await member.logins.mayCopy({ secret, isEncrypted })))
       return c.text('only for members of this database', 403);
     return stream(c, async (out) => {
       const gone = new AbortController();

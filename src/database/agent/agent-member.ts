@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf, OperationError } from '../../app/failure.ts';
+import { messageOf } from '../../app/failure.ts';
 import { hostAndPort } from '../../app/host-and-port.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
-import { current, replicaUser, type Account, type DatabaseAccounts } from '../accounts.ts';
+import { current, type DatabaseAccounts } from '../accounts.ts';
 import { endStuck } from '../galera/stuck-copy.ts';
 import { GaleraMember } from '../galera/galera-member.ts';
 import { GaleraServer } from '../galera/galera-server.ts';
@@ -20,12 +20,12 @@ import { Member } from '../replication/member.ts';
 import type { MemberState, Tending } from '../replication/member-parts.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import type { ReplicationOptions } from '../single-server.ts';
-import { groupCertificate } from './account-files.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { ChildServer } from './child-server.ts';
 import { requestCopy } from './copy-request.ts';
 import { KnownMembers } from './known-members.ts';
 import { LedProxies } from './led-proxies.ts';
+import { MemberLogins } from './member-logins.ts';
 import { noteServer } from './noted-server.ts';
 import { areAgreed, passOn } from './topology-change.ts';
 
@@ -48,14 +48,9 @@ export interface AgentMemberParts {
   readonly signal: AbortSignal;
 }
 
-export interface Asker {
-  readonly secret: string;
-  /** So it has shown the certificate. */
-  readonly isEncrypted: boolean;
-}
-
 export class AgentMember {
   readonly proxies = new LedProxies(() => performance.now());
+  readonly logins: MemberLogins;
   readonly #parts: AgentMemberParts;
   readonly #members: KnownMembers;
   readonly #server: AgentServer;
@@ -70,13 +65,20 @@ export class AgentMember {
     const { membership, meeting, child, supervisor, settings, signal } = parts;
     this.#parts = parts;
     this.#members = new KnownMembers(membership.members, meeting);
+    this.logins = new MemberLogins({
+      self: membership.self,
+      members: this.#members,
+      accounts: () => this.#accounts,
+      accountsFolder: settings.accountsFolder,
+      isEncrypted: () => this.#start?.isEncrypted === true,
+    });
     this.#server = new AgentServer({
       child,
       supervisor,
       place: this.#copyPlace(),
       socketPath: join(settings.scratchFolder, 'mariadb.sock'),
       admin: async () => this.#accounts.admin,
-      certificate: () => this.#certificate(),
+      certificate: () => this.logins.certificate(),
       onStart: (start) => (this.#start = start),
       onStarted: (pid, start) => this.#noteIdentity(pid, start),
       signal,
@@ -110,12 +112,8 @@ export class AgentMember {
       writesAlone: membership.writesAlone,
       isFirst: this.#members.all[0]?.id === membership.self,
       heartbeat: current(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
-      replica: (id) => this.#replica(id),
-      upstream: async ({ id, host, port }) => {
-        const { user, password } = this.#replica(membership.self);
-        const isEncrypted = this.#start?.isEncrypted === true && !(await this.#members.lacksCertificate(id));
-        return { user, password, host, port, isEncrypted };
-      },
+      replica: (id) => this.logins.replica(id),
+      upstream: (member) => this.logins.upstream(member),
       server: this.#server,
       ask: async (member) => {
         const state = await this.#members.ask(member);
@@ -144,19 +142,12 @@ export class AgentMember {
   }
 
   #copyPlace(): CopyPlace {
-    const { settings, searchPath, membership } = this.#parts;
+    const { settings, searchPath } = this.#parts;
     return {
       folder: settings.dataFolder,
       scratch: settings.scratchFolder,
       searchPath,
-      requestCopy: async ({ id }, signal) => {
-        const certificate = (await this.#members.lacksCertificate(id))
-          ? undefined
-          : await this.#certificate();
-        const { host, agentPort } = this.#members.of(id);
-        const secret = this.#replica(membership.self).password;
-        return requestCopy({ id, host, agentPort, secret, certificate }, signal);
-      },
+      requestCopy: async ({ id }, signal) => requestCopy(await this.logins.copyRequest(id), signal),
     };
   }
 
@@ -268,25 +259,10 @@ export class AgentMember {
     };
   }
 
-  /** Another member proves by its account that it is one, and by the certificate, if it has it. */
-  async mayCopy({ secret, isEncrypted }: Asker): Promise<boolean> {
-    const proves = ({ password, also = [] }: Account): boolean => [password, ...also].includes(secret);
-    const member = this.#members.all.find(({ id }) => proves(this.#replica(id)));
-    if (member === undefined) return false;
-    return isEncrypted || this.#start?.isEncrypted !== true || this.#members.lacksCertificate(member.id);
-  }
-
   /** With what is asked of the other members when they log in; by then the server trusts whatever they may have. */
   async withCertificates(accounts: DatabaseAccounts): Promise<DatabaseAccounts> {
     if (this.#start?.isEncrypted === true) await this.#server.followCertificate();
-    if (accounts.members === undefined || this.#start?.isEncrypted !== true) return accounts;
-    const replicas = await Promise.all(
-      accounts.members.replicas.map(async (account) => {
-        const member = this.#members.all.find(({ id }) => replicaUser(id) === account.user);
-        return { ...account, hasCertificate: !(member && (await this.#members.lacksCertificate(member.id))) };
-      }),
-    );
-    return { ...accounts, members: { ...accounts.members, replicas } };
+    return this.logins.withCertificates(accounts);
   }
 
   async sendCopy(send: (stream: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
@@ -315,20 +291,8 @@ export class AgentMember {
     return this.#parts.supervisor.accounts ?? this.#parts.accounts;
   }
 
-  #replica(id: string): Account {
-    const user = replicaUser(id);
-    const found = this.#accounts.members?.replicas.find((account) => account.user === user);
-    if (found === undefined)
-      throw new OperationError(`the accounts lack one named ${user}: add its password`);
-    return found;
-  }
-
   async #noteIdentity(pid: number, { isEncrypted }: Start): Promise<void> {
     const { identity } = this.#members.of(this.#parts.membership.self);
     if (identity !== undefined) await noteServer(identity, pid, isEncrypted);
-  }
-
-  #certificate(): Promise<string | undefined> {
-    return groupCertificate(this.#parts.settings.accountsFolder);
   }
 }

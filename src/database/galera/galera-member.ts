@@ -3,16 +3,13 @@
  * a majority goes on. The members decide among themselves, by the lease, which one server takes writes, and who begins again after
  * all have ended.
  */
-import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { restartDelay } from '../../scaling/backoff.ts';
 import type { Lease } from '../replication/lease.ts';
 import type { GaleraState, MemberState, Running, Tending } from '../replication/member-parts.ts';
+import { EntryDuty } from './entry-duty.ts';
 import { groupStatus, type GroupStatus } from './group-status.ts';
-import { endedInVain } from './joining.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
-import { nextStart, NAME_IT, type NextStart, type Standing } from './next-start.ts';
-import { parsePosition, positionText, type Position } from './position.ts';
+import { positionText } from './position.ts';
 import { ToldTrouble } from './told-trouble.ts';
 import { WriterDuty } from './writer-duty.ts';
 
@@ -22,15 +19,6 @@ const TIMING = {
   answer: 5_000,
   /** What a server said longer ago says nothing of it now. */
   fresh: 1_000,
-  /** Servers that have lost each other may come together again by themselves for so long. */
-  reunion: 5_000,
-  /** Who is silent for a moment may have just been started, and a server may recover before it answers. */
-  patience: 10_000,
-  recovery: 60_000,
-  /** Servers join one after the other, but nobody waits longer for another one. */
-  turn: 15_000,
-  /** Between two looks at data that can't be read. */
-  look: 1_000,
 } as const;
 
 interface Seen {
@@ -40,24 +28,17 @@ interface Seen {
 
 export class GaleraMember implements Tending {
   readonly #parts: GaleraMemberParts;
+  readonly #entry: EntryDuty;
   readonly #writer: WriterDuty;
   readonly #trouble = new ToldTrouble();
   #running: Running | undefined;
   #seen: Seen | undefined;
-  /** Of data without a server; null: it belongs to no cluster. */
-  #position: Position | null | undefined;
-  #aloneSince: number | undefined;
-  #askedSince: number | undefined;
-  #waitsSince: number | undefined;
   #isConnecting = false;
-  #isCopying = false;
-  #failures = 0;
-  #startsAt = 0;
-  #looksAt = 0;
   #problem: string | undefined;
 
   constructor(parts: GaleraMemberParts) {
     this.#parts = parts;
+    this.#entry = new EntryDuty(parts, (problem) => this.#tell(problem));
     this.#writer = new WriterDuty(parts);
   }
 
@@ -85,8 +66,8 @@ export class GaleraMember implements Tending {
     const runs = this.#parts.server.process.isRunning;
     const { isPart = false, isSynced = false, keptFrom, position: running } = this.#status ?? {};
     // One that still joins has no acknowledged write that the others lack.
-    const position = this.#running === undefined ? this.#position : running;
-    const about = { runs, isPart, isSynced, keptFrom, copies: this.#isCopying };
+    const position = this.#running === undefined ? this.#entry.position : running;
+    const about = { runs, isPart, isSynced, keptFrom, copies: this.#entry.isCopying };
     return { ...about, position: position && positionText(position) };
   }
 
@@ -113,15 +94,24 @@ export class GaleraMember implements Tending {
     if (this.#running !== undefined && !server.process.isRunning) await this.#ended(lease);
     if (this.#running === undefined) await this.#begin(lease);
     else await this.#tend(lease, this.#running);
-    if (this.#askedSince === undefined) this.#problem = undefined;
+    if (!this.#entry.needsPerson) this.#problem = undefined;
+  }
+
+  /** There is no server of this member. */
+  async #begin(lease: Lease): Promise<void> {
+    const { server, admin, log } = this.#parts;
+    const started = await this.#entry.begin(lease);
+    if (started === undefined) return;
+    this.#running = { session: await server.process.connect(admin, TIMING.answer), life: started.life };
+    this.#entry.arrive();
+    log(started.begins ? 'its server has begun the cluster' : 'its server has joined the cluster');
   }
 
   async #tend(lease: Lease, running: Running): Promise<void> {
     const status = await this.#look(lease, running);
     if (!status.isPart) await this.#writer.lose(lease);
-    if (!status.isConnected) return this.#findOthers(lease, running, status);
-    this.#aloneSince = undefined;
-    this.#askedSince = undefined;
+    if (!status.isConnected) return this.#entry.findOthers(lease, running, status);
+    this.#entry.arrive();
     if (status.isPart) await this.#writer.tend(lease, running, status);
   }
 
@@ -141,150 +131,13 @@ export class GaleraMember implements Tending {
     return status;
   }
 
-  /** There is no server of this member. */
-  async #begin(lease: Lease): Promise<void> {
-    const { clock } = this.#parts;
-    // The others have to know how far it goes, also while it waits for its next start.
-    await this.#lookAtData();
-    if (this.#position === undefined || clock() < this.#startsAt) return;
-    const next = await this.#next(lease, this.#position);
-    if (next.kind !== 'ask') this.#askedSince = undefined;
-    if (next.kind !== 'wait') this.#waitsSince = undefined;
-    switch (next.kind) {
-      case 'wait':
-        this.#waitsSince ??= clock();
-        return;
-      case 'ask':
-        return this.#askPerson(next, lease);
-      case 'copy':
-        return this.#copy(next.from);
-      case 'join':
-        await this.#parts.withdrawn();
-        return this.#start(false);
-      case 'begin':
-      case 'begin-anew':
-        if (await this.#claim(lease, next.kind)) await this.#start(true);
-    }
-  }
-
-  async #lookAtData(): Promise<void> {
-    const { clock, server } = this.#parts;
-    if (this.#position !== undefined || clock() < this.#looksAt) return;
-    this.#looksAt = clock() + TIMING.look;
-    this.#position = (await server.position()) ?? null;
-    this.#isCopying = false;
-  }
-
-  /**
-   * Its server runs, without the majority. When the others have ended, it is the cluster from now on, if it has everything;
-   * otherwise it makes room for the one that has.
-   */
-  async #findOthers(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
-    const { clock, others, ask, hasEnded, log, server } = this.#parts;
-    this.#aloneSince ??= clock();
-    const mayReunite = clock() - this.#aloneSince < TIMING.reunion;
-    // Who has ended does not come back as it was, and who has not joined yet was not there when they lost each other.
-    const mayReturn = others.map(async (member) => {
-      const state = await ask(member);
-      return state === undefined ? !(await hasEnded(member)) : state.life !== undefined;
-    });
-    if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
-    const next = await this.#next(lease, status.position ?? null);
-    if (next.kind === 'ask') return this.#askPerson(next, lease);
-    if (next.kind === 'begin') {
-      if (!(await this.#claim(lease, next.kind))) return;
-      await running.session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
-      log('goes on without the servers that have ended');
-    } else {
-      log('ends its server, to take part in the cluster of the others');
-      server.process.kill();
-    }
-  }
-
-  async #next(lease: Lease, position: Position | null): Promise<NextStart> {
-    const { self, others, order, server, ask, clock } = this.#parts;
-    const waitedFor = clock() - (this.#waitsSince ?? clock());
-    const standings = others.map(async (other) => standingOf(other.id, await ask(other)));
-    return nextStart({
-      self: { id: self.id, isPart: false, runs: server.process.isRunning, position },
-      others: await Promise.all(standings),
-      order,
-      lease,
-      isInTurn: waitedFor < TIMING.turn,
-      wasMember: await server.hasHistory(),
-    });
-  }
-
-  /** So that one begins only. */
-  async #claim(lease: Lease, how: 'begin' | 'begin-anew'): Promise<boolean> {
-    const { keeper, self } = this.#parts;
-    const claim = { primary: self.id, epoch: lease.epoch + 1, state: 'promoting', standby: null } as const;
-    const isNew = how === 'begin-anew';
-    if (isNew) this.#position = null;
-    const anew = isNew ? { position: null, history: randomUUID(), alone: false } : {};
-    return keeper.change({ ...claim, wanted: null, ...anew }, lease);
-  }
-
-  async #copy(from: string): Promise<void> {
-    const { others, server, log } = this.#parts;
-    const member = others.find(({ id }) => id === from);
-    if (member === undefined) return;
-    this.#backOff();
-    log(`copies the data of ${from}`);
-    this.#isCopying = true;
-    await server.copyFrom(member).catch((error: unknown) => {
-      this.#isCopying = false;
-      throw error;
-    });
-    this.#position = undefined;
-    [this.#failures, this.#startsAt] = [0, 0];
-  }
-
-  async #start(begins: boolean): Promise<void> {
-    const { server, admin, log } = this.#parts;
-    const life = randomUUID().slice(0, 8);
-    this.#backOff();
-    const started = server.run({ begins, position: this.#position ?? undefined }, life);
-    const isThere = begins || !(await endedInVain(this.#parts, started));
-    try {
-      if (isThere) await started;
-    } finally {
-      // Its data has changed.
-      this.#position = undefined;
-      this.#looksAt = 0;
-    }
-    [this.#failures, this.#startsAt] = [0, 0];
-    if (!isThere) return;
-    this.#running = { session: await server.process.connect(admin, TIMING.answer), life };
-    this.#askedSince = undefined;
-    log(begins ? 'its server has begun the cluster' : 'its server has joined the cluster');
-  }
-
-  /** One that can't start is tried again later each time. */
-  #backOff(): void {
-    this.#failures += 1;
-    this.#startsAt = this.#parts.clock() + restartDelay(this.#failures);
-  }
-
   async #ended(lease: Lease): Promise<void> {
     this.#parts.log('its server has ended');
     this.#running?.session.close();
     this.#running = undefined;
     this.#trouble.forget();
-    this.#position = undefined;
-    this.#looksAt = 0;
-    this.#aloneSince = undefined;
+    this.#entry.end();
     await this.#writer.end(lease);
-  }
-
-  /** From then on a person may name a server. */
-  async #askPerson({ why, isSlow }: Extract<NextStart, { kind: 'ask' }>, lease: Lease): Promise<void> {
-    const { clock, keeper } = this.#parts;
-    this.#askedSince ??= clock();
-    if (clock() - this.#askedSince < (isSlow ? TIMING.recovery : TIMING.patience)) return;
-    this.#tell(`${why}. ${NAME_IT}`);
-    if (lease.primary !== null)
-      await keeper.change({ primary: null, state: 'released', standby: null, wanted: null }, lease);
   }
 
   #tell(problem: string): void {
@@ -314,11 +167,4 @@ export class GaleraMember implements Tending {
     if (this.#running === running) this.#running = { ...running, session };
     else session.close();
   }
-}
-
-function standingOf(id: string, state: MemberState | undefined): Standing {
-  const { galera } = state ?? {};
-  if (galera === undefined) return { id, isPart: false, runs: false, position: undefined };
-  const { position, ...about } = galera;
-  return { id, ...about, position: position === undefined ? undefined : (parsePosition(position) ?? null) };
 }
