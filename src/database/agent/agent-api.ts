@@ -16,7 +16,8 @@ export type AgentApi = Hono<{ Bindings: HttpBindings }>;
 /**
  * `/live`: the agent is at work, also while MariaDB starts, recovers or is started again. `/ready`: MariaDB
  * answers and has its accounts. `/state`: an AgentState as JSON. `/metrics`: for Prometheus. Of a member: `/primary` and `/replica?behind=SECONDS` answer 200
- * while connections for writes or reads belong here, `/member` is a MemberState, `/copy` its data.
+ * while connections for writes or reads belong here, `/member` is a MemberState, `/logged` the last GTID of each writer,
+ * `/copy` its data.
  */
 export function agentApi(agent: Pick<DatabaseAgent, 'state' | 'member' | 'metrics'>): AgentApi {
   const state = (): Promise<AgentState> => agent.state();
@@ -35,6 +36,10 @@ export function agentApi(agent: Pick<DatabaseAgent, 'state' | 'member' | 'metric
     return isFresh ? c.text('replica') : c.text('no', 503);
   });
   api.get('/member', async (c) => c.json((await agent.member?.state()) ?? {}));
+  api.get('/logged', async (c) => {
+    const logged = await agent.member?.logged().catch(() => undefined);
+    return logged === undefined ? c.text('its server does not answer', 503) : c.text(logged);
+  });
   api.get('/copy', async (c) => {
     const { member } = agent;
     const isEncrypted = c.env.incoming.socket instanceof TLSSocket;

@@ -18,11 +18,13 @@ import type { Meeting } from '../replication/lease-store.ts';
 import { LeaseKeeper, LEASE_TIMING } from '../replication/lease-keeper.ts';
 import { Member } from '../replication/member.ts';
 import type { MemberState, Tending } from '../replication/member-parts.ts';
+import { UnsharedFiles } from '../replication/unshared-files.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import type { ReplicationOptions } from '../single-server.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { ChildServer } from './child-server.ts';
 import { requestCopy } from './copy-request.ts';
+import { handOverFirst } from './hand-over-first.ts';
 import { KnownMembers } from './known-members.ts';
 import { LedProxies } from './led-proxies.ts';
 import { MemberLogins } from './member-logins.ts';
@@ -30,11 +32,9 @@ import { noteServer } from './noted-server.ts';
 import { areAgreed, passOn } from './topology-change.ts';
 
 const SESSION_TIMEOUT = 10_000;
-/** How long a primary that is to end may take to hand over; ms. */
-const LEAVE_TIMEOUT = 10_000;
-const POLL = 10;
 /** Between two looks whether the topology is to change; ms. */
 const CHANGE_POLL = 200;
+const clock = (): number => performance.now();
 
 export interface AgentMemberParts {
   readonly membership: Membership;
@@ -49,11 +49,12 @@ export interface AgentMemberParts {
 }
 
 export class AgentMember {
-  readonly proxies = new LedProxies(() => performance.now());
+  readonly proxies = new LedProxies(clock);
   readonly logins: MemberLogins;
   readonly #parts: AgentMemberParts;
   readonly #members: KnownMembers;
   readonly #server: AgentServer;
+  readonly #unshared: UnsharedFiles;
   /** How it copies the others now. */
   #topology: SeveralServers;
   #member: Tending;
@@ -62,7 +63,7 @@ export class AgentMember {
   #start: Start | undefined;
 
   constructor(parts: AgentMemberParts) {
-    const { membership, meeting, child, supervisor, settings, signal } = parts;
+    const { membership, meeting, child, supervisor, settings, log, signal } = parts;
     this.#parts = parts;
     this.#members = new KnownMembers(membership.members, meeting);
     this.logins = new MemberLogins({
@@ -72,15 +73,18 @@ export class AgentMember {
       accountsFolder: settings.accountsFolder,
       isEncrypted: () => this.#start?.isEncrypted === true,
     });
+    const place = this.#copyPlace();
+    this.#unshared = new UnsharedFiles({ ...place, serverId: this.#serverId, log, clock, signal });
     this.#server = new AgentServer({
       child,
       supervisor,
-      place: this.#copyPlace(),
+      place,
       socketPath: join(settings.scratchFolder, 'mariadb.sock'),
       admin: async () => this.#accounts.admin,
       certificate: () => this.logins.certificate(),
       onStart: (start) => (this.#start = start),
       onStarted: (pid, start) => this.#noteIdentity(pid, start),
+      onReplace: ({ id }) => this.#unshared.save(id, () => this.#members.logged(id)),
       signal,
     });
     this.#topology = membership.topology;
@@ -90,7 +94,6 @@ export class AgentMember {
 
   #newKeeper(): LeaseKeeper {
     const { membership, meeting } = this.#parts;
-    const clock = (): number => performance.now();
     const [{ self }, { store }, topology] = [membership, meeting, this.#topology];
     return new LeaseKeeper({ self, store, clock, timing: LEASE_TIMING, topology });
   }
@@ -98,8 +101,7 @@ export class AgentMember {
   #newMember(): Tending {
     this.#galera = undefined;
     if (this.#topology === 'replication') return this.#replicated();
-    const place = this.#copyPlace();
-    const provider = requireGalera();
+    const [place, provider] = [this.#copyPlace(), requireGalera()];
     this.#galera = new GaleraServer({ server: this.#server, place, provider, signal: this.#parts.signal });
     return this.#inCluster(this.#galera);
   }
@@ -136,7 +138,7 @@ export class AgentMember {
       keeper: this.#keeper,
       hasEnded: (member) => this.#members.hasEnded(member),
       withdrawn: () => this.proxies.withdrawn(),
-      clock: () => performance.now(),
+      clock,
       log,
     };
   }
@@ -153,11 +155,14 @@ export class AgentMember {
 
   /** Of the next start of the server. */
   get options(): { readonly replication?: ReplicationOptions; readonly galera?: GaleraOptions } {
-    const { self, members } = this.#parts.membership;
     if (this.#start === undefined) return {};
     if (this.#galera !== undefined) return { galera: this.#galeraOptions(this.#galera) };
-    const serverId = members.findIndex(({ id }) => id === self) + 1;
-    return { replication: { serverId, ...this.#start } };
+    return { replication: { serverId: this.#serverId, ...this.#start } };
+  }
+
+  get #serverId(): number {
+    const { self, members } = this.#parts.membership;
+    return members.findIndex(({ id }) => id === self) + 1;
   }
 
   #galeraOptions({ start, provider }: GaleraServer): GaleraOptions {
@@ -175,12 +180,12 @@ export class AgentMember {
 
   /** Until it is to end: then it hands over, if it is the primary and there is a standby. */
   async run(): Promise<void> {
-    const { signal } = this.#parts;
+    const { membership, signal } = this.#parts;
     for (;;) {
       const over = new AbortController();
       const running = this.#member.run(over.signal);
       const isLeading = await this.#untilChange();
-      if (signal.aborted) await this.#leave();
+      if (signal.aborted && this.takesWrites) await handOverFirst(this.#keeper, membership.self);
       over.abort();
       if (signal.aborted) return running;
       await this.#change(running, isLeading);
@@ -237,26 +242,22 @@ export class AgentMember {
     await supervisor.stop(settings.graceMs, new AbortController().signal);
   }
 
-  async #leave(): Promise<void> {
-    const limit = AbortSignal.timeout(LEAVE_TIMEOUT);
-    const { lease } = this.#keeper;
-    if (!this.takesWrites || lease === undefined || lease.standby === null) return;
-    if (!(await this.#keeper.change({ wanted: lease.standby.id }, lease))) return;
-    const isOver = (): boolean => {
-      const { primary, state, wanted } = this.#keeper.lease ?? {};
-      return primary === this.#parts.membership.self ? wanted === null : state === 'active';
-    };
-    while (!isOver() && !limit.aborted) await delay(POLL);
-  }
-
   async state(): Promise<MemberState> {
     const { topology: wanted, members } = this.#parts.membership;
+    const state = await this.#member.state();
     return {
-      ...(await this.#member.state()),
+      ...state,
+      problem: state.problem ?? this.#unshared.problem,
       topology: this.#topology,
       wanted,
       knows: members.map(({ id }) => id),
     };
+  }
+
+  /** The last GTID of each writer that its server knows of: in its log, and in the copy that it began with. */
+  async logged(): Promise<string> {
+    const session = await this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT);
+    return session.text("CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)").finally(() => session.close());
   }
 
   /** With what is asked of the other members when they log in; by then the server trusts whatever they may have. */

@@ -12,6 +12,8 @@ import { hasEnded, hasStartedPlainly } from './noted-server.ts';
 
 /** How long another agent may take for an answer; ms. */
 const ANSWER_TIMEOUT = 300;
+/** The same where no write waits for it; ms. */
+const LOGGED_TIMEOUT = 10_000;
 
 export class KnownMembers {
   /** In an order that stays; the first is the first primary. */
@@ -36,15 +38,28 @@ export class KnownMembers {
    */
   async ask({ id }: MemberAddress): Promise<MemberState | undefined> {
     try {
-      const { host, agentPort } = this.of(id);
-      const signal = AbortSignal.timeout(ANSWER_TIMEOUT);
-      const url = `http://${hostAndPort(host, agentPort)}/member`;
-      const request = get(url, { agent: this.#connections, signal });
-      const [response] = (await once(request, 'response')) as [IncomingMessage];
-      return JSON.parse(await text(response)) as MemberState;
+      return JSON.parse(await this.#get(id, '/member', ANSWER_TIMEOUT)) as MemberState;
     } catch {
       return undefined;
     }
+  }
+
+  /** Which transactions its server has: the last GTID of each writer. @throws when it does not tell */
+  logged(id: string): Promise<string> {
+    return this.#get(id, '/logged', LOGGED_TIMEOUT);
+  }
+
+  async #get(id: string, path: string, timeout: number): Promise<string> {
+    const { host, agentPort } = this.of(id);
+    const signal = AbortSignal.timeout(timeout);
+    const request = get(`http://${hostAndPort(host, agentPort)}${path}`, {
+      agent: this.#connections,
+      signal,
+    });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    const body = await text(response);
+    if (response.statusCode === 200) return body;
+    throw new OperationError(`${id} answers ${path} with ${response.statusCode ?? 0}`);
   }
 
   /**

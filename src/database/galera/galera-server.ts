@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '../../platform/json-file.ts';
-import type { AgentServer } from '../replication/agent-server.ts';
+import { GALERA, type AgentServer } from '../replication/agent-server.ts';
 import { receiveCopy, type CopyPlace } from '../replication/copy.ts';
 import type { MemberAddress } from '../replication/member-parts.ts';
 import { startTool } from '../replication/tool.ts';
@@ -11,9 +11,6 @@ import { offlineServer } from '../server/offline-server.ts';
 import { serverPaths } from '../single-server.ts';
 import { recoveredPosition, savedState, type Position } from './position.ts';
 import { writeTransfer } from './transfer.ts';
-
-/** Says of data that it is that of a Galera cluster. */
-const GALERA = 'galera';
 
 export interface GaleraServerParts {
   readonly server: AgentServer;

@@ -46,6 +46,8 @@ export interface AgentServerParts {
   readonly onStart: (start: Start) => void;
   /** Told with the process that was started. */
   readonly onStarted: (pid: number, start: Start) => Promise<void>;
+  /** Told when a copy of another member's data is whole, before it takes the place of data that has been a replica's or a primary's. */
+  readonly onReplace: (from: MemberAddress) => Promise<void>;
   readonly signal: AbortSignal;
 }
 
@@ -53,6 +55,9 @@ export interface AgentServerParts {
 export function historyFile(folder: string): string {
   return join(folder, 'history');
 }
+
+/** The history of data that is that of a Galera cluster. */
+export const GALERA = 'galera';
 
 export class AgentServer implements MemberServer {
   readonly #parts: AgentServerParts;
@@ -151,8 +156,13 @@ export class AgentServer implements MemberServer {
   }
 
   async copyFrom(member: MemberAddress): Promise<void> {
-    const { place, signal } = this.#parts;
-    const position = await receiveCopy(member, place, copiedPosition, signal);
+    const { place, onReplace, signal } = this.#parts;
+    const look = async (copy: string): Promise<string> => {
+      const position = await copiedPosition(copy);
+      if (![undefined, GALERA].includes(await readIfThere(this.#history))) await onReplace(member);
+      return position;
+    };
+    const position = await receiveCopy(member, place, look, signal);
     await writeFile(this.#copied, position, { mode: 0o600 });
   }
 

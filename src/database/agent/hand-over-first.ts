@@ -1,0 +1,20 @@
+/** A primary that is to end lets its standby take over before, so that writes hardly pause. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { LeaseKeeper } from '../replication/lease-keeper.ts';
+
+/** How long that may take; ms. */
+const LEAVE_TIMEOUT = 10_000;
+const POLL = 10;
+
+/** Resolves when another member takes writes, or none can. */
+export async function handOverFirst(keeper: LeaseKeeper, self: string): Promise<void> {
+  const limit = AbortSignal.timeout(LEAVE_TIMEOUT);
+  const { lease } = keeper;
+  if (lease === undefined || lease.standby === null) return;
+  if (!(await keeper.change({ wanted: lease.standby.id }, lease))) return;
+  const isOver = (): boolean => {
+    const { primary, state, wanted } = keeper.lease ?? {};
+    return primary === self ? wanted === null : state === 'active';
+  };
+  while (!isOver() && !limit.aborted) await delay(POLL);
+}

@@ -1,0 +1,141 @@
+/**
+ * Transactions that only this server had, saved as text before its data is replaced by a copy. A person decides what becomes of
+ * them: they are reported until their file is removed.
+ */
+import { createWriteStream } from 'node:fs';
+import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { messageOf, OperationError } from '../../app/failure.ts';
+import { serverPaths } from '../single-server.ts';
+import { startTool, type ToolPlace } from './tool.ts';
+import { transactionsIn, unsharedEnd, type Comparison } from './unshared.ts';
+
+/** Between two looks at which files there are; ms. */
+const LOOK_INTERVAL = 1_000;
+/** A log that was written at the wrong place need not be in order, and that of a server that was killed may be cut off. */
+const READER = [
+  'mariadb-binlog',
+  '--no-defaults',
+  '--force-read',
+  '--skip-gtid-strict-mode',
+  '--base64-output=decode-rows',
+];
+
+export interface UnsharedParts extends ToolPlace {
+  /** The server's own folder. */
+  readonly folder: string;
+  readonly serverId: number;
+  readonly log: (line: string) => void;
+  /** Monotonic; ms. */
+  readonly clock: () => number;
+  readonly signal: AbortSignal;
+}
+
+interface Found {
+  /** The files of the log from that of the first one on. */
+  readonly logs: readonly string[];
+  readonly gtid: string;
+  readonly offset: number;
+  readonly count: number;
+}
+
+export class UnsharedFiles {
+  readonly #parts: UnsharedParts;
+  readonly #folder: string;
+  #names: readonly string[] = [];
+  #lookedAt = -Infinity;
+
+  constructor(parts: UnsharedParts) {
+    this.#parts = parts;
+    this.#folder = join(parts.folder, 'unshared');
+  }
+
+  /** By the last look, so that whoever asks does not wait for a busy disk. */
+  get problem(): string | undefined {
+    if (this.#parts.clock() - this.#lookedAt > LOOK_INTERVAL) void this.#look();
+    if (this.#names.length === 0) return undefined;
+    const files = this.#names.map((name) => join(this.#folder, name)).join(', ');
+    return `transactions that only it had are not in the database: see ${files}. Repeat what you need of them, then remove the file`;
+  }
+
+  /**
+   * To be called while no server works on the data. A failure is told and holds no copy up: the data itself is kept, too.
+   * @param logged asks the server whose data takes the place of this one's
+   */
+  async save(other: string, logged: () => Promise<string>): Promise<void> {
+    const { serverId, log, signal } = this.#parts;
+    try {
+      const logs = await this.#logs();
+      const found =
+        logs.length === 0 ? undefined : await this.#find(logs, { serverId, logged: await logged() });
+      if (found === undefined) return;
+      log(
+        `transactions that ${other} does not have (${found.count}) are saved in ${await this.#write(found, other)}`,
+      );
+      await this.#look();
+    } catch (error) {
+      signal.throwIfAborted();
+      log(
+        `what only it had can't be saved, and stays in data.replaced until the next copy: ${messageOf(error)}`,
+      );
+    }
+  }
+
+  async #look(): Promise<void> {
+    this.#lookedAt = this.#parts.clock();
+    const names = await readdir(this.#folder).catch(() => []);
+    this.#names = names.filter((name) => name.endsWith('.sql')).toSorted();
+  }
+
+  async #logs(): Promise<string[]> {
+    const { data } = serverPaths(this.#parts.folder);
+    const names = (await readdir(data).catch(() => [])).filter((name) => /^binlog\.\d+$/.test(name));
+    return names.toSorted().map((name) => join(data, name));
+  }
+
+  /** From the last file back. Undefined when there are none but heartbeats. */
+  async #find(logs: readonly string[], comparison: Comparison): Promise<Found | undefined> {
+    let found: Found | undefined;
+    for (const [index, file] of [...logs.entries()].toReversed()) {
+      const { first, count, isWhole } = await this.#read([file], (input) =>
+        unsharedEnd(transactionsIn(createInterface({ input })), comparison),
+      );
+      if (first !== undefined)
+        found = { ...first, logs: logs.slice(index), count: count + (found?.count ?? 0) };
+      if (!isWhole) break;
+    }
+    return found?.count === 0 ? undefined : found;
+  }
+
+  async #write({ logs, gtid, offset, count }: Found, other: string): Promise<string> {
+    await mkdir(this.#folder, { recursive: true, mode: 0o700 });
+    const file = join(this.#folder, `from-${gtid}.sql`);
+    const unfinished = `${file}.unfinished`;
+    const head =
+      `-- Transactions that this server had and ${other} had not: ${count}, from ${gtid} on.\n` +
+      '-- This is for reading. Changed rows are the lines with ###, in which @1 is the first column.\n';
+    try {
+      await writeFile(unfinished, head, { mode: 0o600 });
+      await this.#read(['--verbose', `--start-position=${offset}`, ...logs], (text) =>
+        pipeline(text, createWriteStream(unfinished, { flags: 'a', flush: true })),
+      );
+      await rename(unfinished, file);
+      return file;
+    } finally {
+      await rm(unfinished, { force: true });
+    }
+  }
+
+  async #read<T>(args: readonly string[], take: (text: Readable) => Promise<T>): Promise<T> {
+    const { child, done } = startTool([...READER, ...args], this.#parts, this.#parts.signal);
+    try {
+      if (child.stdout === null) throw new OperationError('mariadb-binlog has no output');
+      return (await Promise.all([take(child.stdout), done]))[0];
+    } finally {
+      child.kill();
+    }
+  }
+}
