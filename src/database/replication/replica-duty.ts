@@ -29,6 +29,7 @@ const TRY_AGAIN = 500;
 const CALM = 10_000;
 /** Looks at what the server says of itself at each of so many rounds only. */
 const LOOK_EVERY = 4;
+const STOPPED = 'its SQL thread has stopped';
 
 export class ReplicaDuty {
   readonly #parts: MemberParts;
@@ -129,12 +130,17 @@ export class ReplicaDuty {
   }
 
   /** In this order: whenever it is broken off, whoever has everything is still named. */
-  async #takeOver(lease: Lease, { session }: Running): Promise<boolean> {
+  async #takeOver(lease: Lease, running: Running): Promise<boolean> {
+    const { session } = running;
     const { keeper, self, log } = this.#parts;
     await session.run('STOP SLAVE IO_THREAD');
     // What came while it only asked was acknowledged by nobody.
     const received = this.#asking === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
-    await this.#apply(received, session);
+    if (!(await this.#apply(received, session))) {
+      // Both of its threads stand still: to start one would delete what it has received. The former primary has that.
+      if (await this.#resign(STOPPED, lease, running)) this.#follows = undefined;
+      return false;
+    }
     const { epoch, primary } = lease;
     const next = {
       primary: self.id,
@@ -152,10 +158,12 @@ export class ReplicaDuty {
     return false;
   }
 
-  async #apply(received: string, session: Running['session']): Promise<void> {
-    if (received === '') return;
+  /** @returns false when it never will */
+  async #apply(received: string, session: Running['session']): Promise<boolean> {
+    if (received === '') return true;
     for (;;) {
-      if (await hasApplied(received, session)) return;
+      if (await hasApplied(received, session)) return true;
+      if ((await replicaStatus(session))?.applies !== true) return false;
       this.#parts.log(`applies what it has received, to ${received}`);
     }
   }
@@ -212,21 +220,27 @@ export class ReplicaDuty {
     const { clock } = this.#parts;
     const { receives, applies, receiveError, applyError } = status;
     this.problem = problemOf(status);
-    if (applyError.code !== 0) await this.#applyAgain(applyError.text, lease, running);
     const isAtWork = applies || this.#asking !== undefined;
+    if (applyError.code !== 0) await this.#applyAgain(applyError.text, lease, running);
+    else if (receives && !isAtWork && (await this.#resign(STOPPED, lease, running)))
+      await running.session.run('START SLAVE SQL_THREAD');
     const isBroken = !receives && isAtWork && receiveError.code !== 0;
     if (isBroken && clock() - this.#connectedAt >= AGAIN)
       await this.#receiveAgain(receiveError, lease, running);
   }
 
+  /** A standby that applies nothing would acknowledge writes and not have them. @returns whether it is none any more */
+  async #resign(why: string, lease: Lease, running: Running): Promise<boolean> {
+    if (!this.#isNamed(lease, running)) return true;
+    if (!(await this.#parts.keeper.change({ standby: null }, lease))) return false;
+    this.#parts.log(`can't be the standby: ${why}`);
+    return true;
+  }
+
   /** What a replica can't apply shows that its data is not that of the primary, unless another try does it. */
   async #applyAgain(why: string, lease: Lease, running: Running): Promise<void> {
-    const { keeper, clock, log } = this.#parts;
-    if (this.#isNamed(lease, running)) {
-      // It would acknowledge writes and not have them.
-      if (!(await keeper.change({ standby: null }, lease))) return;
-      log(`can't be the standby: ${why}`);
-    }
+    const { clock } = this.#parts;
+    if (!(await this.#resign(why, lease, running))) return;
     const since = clock() - this.#triedAt;
     if (since < TRY_AGAIN) return;
     if (since > CALM) this.#tries = 0;
