@@ -177,8 +177,10 @@ function grants(
 
 function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHosts): Grant[] {
   const rights = [`SELECT, INSERT, DELETE ON ${HEARTBEAT_TABLE}`];
+  // MariaDB keeps one connection for administrators. Clients whose writes wait for a replica take all others, and keep them.
+  const reads = ['REPLICATION SLAVE, CONNECTION ADMIN ON *.*'];
   return [
-    ...replicas.map((login) => ({ ...login, rights: ['REPLICATION SLAVE ON *.*'], options: '', hosts })),
+    ...replicas.map((login) => ({ ...login, rights: reads, options: '', hosts })),
     { ...heartbeat, rights, options: '', hosts: ownMachine },
   ];
 }

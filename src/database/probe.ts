@@ -9,11 +9,12 @@ import { errorNumber } from './server-error.ts';
 
 export type DatabaseAnswer =
   | { readonly answers: true }
-  /** `refused`: the server is there, but not with this user, password or database. */
-  | { readonly answers: false; readonly refused: boolean; readonly reason: string };
+  /** `refused`: the server is there, but not with this user, password or database. `isFull`: it has no connection left. */
+  | { readonly answers: false; readonly refused: boolean; readonly isFull?: true; readonly reason: string };
 
 /** Access denied for the user, access denied to the database, no such database. */
 const refusals = new Set([1045, 1044, 1049, 1698]);
+const TOO_MANY_CONNECTIONS = 1040;
 
 /**
  * Asks once, for at most `timeoutMs`. Never rejects but for a URL that can't be read (`UserError`); an
@@ -60,5 +61,6 @@ export function isRefusal(error: unknown): boolean {
 
 function noAnswer(error: unknown): DatabaseAnswer {
   const reason = error instanceof Error && error.message !== '' ? error.message : String(error);
-  return { answers: false, refused: isRefusal(error), reason };
+  const full = errorNumber(error) === TOO_MANY_CONNECTIONS ? ({ isFull: true } as const) : {};
+  return { answers: false, refused: isRefusal(error), ...full, reason };
 }

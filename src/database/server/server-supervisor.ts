@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { accountsChangeSql, accountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
-import { probeDatabase } from '../probe.ts';
+import { probeDatabase, type DatabaseAnswer } from '../probe.ts';
 import { serverPaths } from '../single-server.ts';
 import { FOLLOW_TABLES, tableRightsSql } from '../table-rights.ts';
 import { timedQuery } from '../timed-query.ts';
@@ -127,9 +127,7 @@ export class ServerSupervisor {
     const url = connectionUrl({ ...accounts.admin, host: '127.0.0.1', port });
     const answer = await probeDatabase(url, ANSWER_TIMEOUT, signal);
     const isFirst = process.life?.readyAt === undefined;
-    // That nobody listens yet is no news of a server that starts.
-    if (!answer.answers && isFirst && !answer.refused) return { state: 'unready' };
-    if (!answer.answers) return { state: 'unready', problem: `MariaDB does not answer: ${answer.reason}` };
+    if (!answer.answers) return withoutAnswer(answer, isFirst);
     if (isFirst) await process.noteReady(clock());
     return { state: 'ready', ...(await this.#followAccounts(url)) };
   }
@@ -162,6 +160,16 @@ export class ServerSupervisor {
       return { problem: `the accounts could not be changed, those before stay in force: ${reasonOf(error)}` };
     }
   }
+}
+
+/** @param isFirst it has not answered since its start */
+function withoutAnswer(answer: DatabaseAnswer & { answers: false }, isFirst: boolean): ServerState {
+  // That nobody listens yet is no news of a server that starts.
+  if (isFirst && !answer.refused) return { state: 'unready' };
+  // It serves those that it has.
+  if (answer.isFull)
+    return { state: 'ready', problem: 'all its connections are taken: let each service open fewer' };
+  return { state: 'unready', problem: `MariaDB does not answer: ${answer.reason}` };
 }
 
 async function carryOut(url: string, statements: readonly string[]): Promise<void> {
