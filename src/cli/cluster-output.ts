@@ -9,6 +9,7 @@ import { hasController } from '../platform/kubernetes/verbs/cluster-checks.ts';
 import { findLogSources, followPodLogs, lastLogLines } from '../platform/kubernetes/verbs/pod-logs.ts';
 import { ClusterControl } from './cluster-control.ts';
 import { clusterOf, clusterPlaceOf } from './cluster-place.ts';
+import { withAgentsWords } from './database/agents-words.ts';
 import { withoutController } from './without-controller.ts';
 import type { LogsOptions, Watched } from './watched.ts';
 import { print, printJson } from './output.ts';
@@ -29,7 +30,8 @@ export async function watchedOnCluster(options: CommonOptions, context: VerbCont
   return {
     look: async () => {
       const { status } = await control.look();
-      if (await hasController(client)) return status;
+      if (await hasController(client))
+        return { ...status, database: await withAgentsWords(status.database, client, ref.namespace) };
       const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, selectorOf(ref.namespace, ref.name));
       return withoutController(status, pods);
     },

@@ -7,11 +7,12 @@ import { describeStep, partOf, type ClusterStep, type ReleaseStep } from '../pla
 import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
 import type { ClusterSessions } from '../platform/kubernetes/cluster-sessions.ts';
 import type { ConfirmedRouters } from '../platform/kubernetes/confirmed-routers.ts';
+import { roleEvents } from '../platform/kubernetes/database/role-events.ts';
 import { eventOf } from '../platform/kubernetes/event-of-step.ts';
-import { writeEvent } from '../platform/kubernetes/events.ts';
+import { writeEvent, type AppEvent } from '../platform/kubernetes/events.ts';
 import { takeRelease } from '../platform/kubernetes/helm-release.ts';
 import type { ClusterPrepared } from '../platform/kubernetes/objects/prepared.ts';
-import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
+import type { AppObject, Condition } from '../platform/kubernetes/observe/kinds.ts';
 import type { PerApp } from '../platform/kubernetes/per-app.ts';
 import type { LoadLooks } from '../scaling/load-looks.ts';
 import { reportStatus } from '../platform/kubernetes/report-status.ts';
@@ -86,7 +87,11 @@ export async function lookAfter(
     await report(object, result, paused, around);
   } finally {
     // Also of a round that was overtaken: the next one finds the step done, and does not tell of it.
-    await tellEvents(object, done, around);
+    await tellEvents(
+      object,
+      done.flatMap((step) => eventOf(step) ?? []),
+      around,
+    );
   }
   const again = result.awaitsRouters && !paused ? confirmed.pause(key) : againAfter(result);
   return { result, again: Math.min(again, sessions.of(key).pause ?? Infinity) };
@@ -110,19 +115,22 @@ async function report(
   object: AppObject,
   result: RoundResult,
   paused: boolean,
-  { client, now }: RoundSurroundings,
+  around: RoundSurroundings,
 ): Promise<void> {
+  const { client, now } = around;
   const conditions = conditionsOf(result, paused);
   await reportStatus(client, object, { conditions, detail: { ...result.status } }, now());
+  const before = (object.status?.['conditions'] ?? []) as readonly Condition[];
+  await tellEvents(object, roleEvents(before, conditions), around);
 }
 
 /** Events are an extra: what can't be written is not missed. */
 async function tellEvents(
   object: AppObject,
-  steps: readonly PlannedStep[],
+  events: readonly AppEvent[],
   { client, identity, log }: RoundSurroundings,
 ): Promise<void> {
-  for (const event of steps.flatMap((step) => eventOf(step) ?? [])) {
+  for (const event of events) {
     try {
       await writeEvent(client, object, event, identity);
     } catch (error) {

@@ -1,6 +1,7 @@
 /** The words for a status: one line a part, aligned, the same live and at rest. Pure. */
 import { styleText } from 'node:util';
 import { defined } from '../app/defined.ts';
+import { progressOf } from './database/member-words.ts';
 import { counted, duration } from '../app/words.ts';
 import type { ContractStatus } from '../controller/contract.ts';
 import type { InstanceStatus, ServiceStatus } from '../controller/status.ts';
@@ -55,9 +56,11 @@ function renderWaits({ migrations, waiting }: ShownStatus, paint: Paint): string
 /** One alone is the database itself. */
 function renderMembers(members: NonNullable<ShownStatus['database']['members']>, paint: Paint): string[] {
   if (members.length < 2) return [];
-  return members.map(({ id, role, state, address = '', problem }) =>
-    part({ name: `  ${id}`, text: `${role}, ${address}`, state, ...defined({ problem }) }, paint),
-  );
+  return members.map((member) => {
+    const { id, role, state, address = '', problem } = member;
+    const text = [role, address, progressOf(member)].filter((words) => words !== '').join(', ');
+    return part({ name: `  ${id}`, text, state, ...defined({ problem }) }, paint);
+  });
 }
 
 function renderMigrations(migrations: ShownStatus['migrations'], paint: Paint): string[] {

@@ -98,7 +98,7 @@ export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promi
     awaitsRouters: steps.length === 0 && (observed.router.lacks ?? []).length > 0,
     ...known,
     ...defined({ denied, volumeProblem: observed.database.volumeProblem, scaling: observed.scaling }),
-    ...defined({ contract: status.migrations.contract }),
+    ...defined({ contract: status.migrations.contract, outlook: observed.database.outlook }),
     // What is being rolled back is not stuck any more.
     ...defined({
       stuck: steps.some(({ kind }) => kind === 'roll-back') ? undefined : stuckServices(desired, observed),

@@ -46,3 +46,10 @@ test('a contract is told whatever it is at, and never decides whether an applica
   assert.deepEqual(shown('held'), [{ ...condition, status: 'False', reason: 'Failed' }]);
   assert.deepEqual(shown('applied'), [{ ...condition, status: 'True', reason: 'Applied' }]);
 });
+
+test('whether another server of the database could take over is told with who that is', () => {
+  const shown = (isSafe: boolean): unknown => sideConditions({ outlook: { isSafe, sentence: 'who' } });
+  const condition = { type: 'DatabaseRedundant', message: 'who' };
+  assert.deepEqual(shown(true), [{ ...condition, status: 'True', reason: 'StandbyReady' }]);
+  assert.deepEqual(shown(false), [{ ...condition, status: 'False', reason: 'NoStandby' }]);
+});

@@ -10,16 +10,30 @@ import type { StatusCondition } from './status-condition.ts';
 export interface SideFacts {
   /** What is asked of the database's volume and can't be had, and what to do. */
   readonly volumeProblem?: string;
+  readonly outlook?: Observation['database']['outlook'];
   readonly scaling?: Observation['scaling'];
   readonly contract?: ContractStatus | undefined;
 }
 
-export function sideConditions({ volumeProblem, scaling = {}, contract }: SideFacts): StatusCondition[] {
+export function sideConditions({
+  volumeProblem,
+  outlook,
+  scaling = {},
+  contract,
+}: SideFacts): StatusCondition[] {
   const volume: StatusCondition[] =
     volumeProblem === undefined
       ? []
       : [{ type: 'VolumeAsWanted', status: 'False', reason: 'CannotBeHad', message: volumeProblem }];
-  return [...volume, ...contracted(contract), ...scaledByLoad(scaling)];
+  return [...volume, ...redundant(outlook), ...contracted(contract), ...scaledByLoad(scaling)];
+}
+
+function redundant(outlook: SideFacts['outlook']): StatusCondition[] {
+  if (outlook === undefined) return [];
+  const [status, reason] = outlook.isSafe
+    ? (['True', 'StandbyReady'] as const)
+    : (['False', 'NoStandby'] as const);
+  return [{ type: 'DatabaseRedundant', status, reason, message: outlook.sentence }];
 }
 
 const CONTRACT_REASONS = {

@@ -5,6 +5,7 @@ export interface StatusCondition {
     | 'Stalled'
     | 'RolledBack'
     | 'VolumeAsWanted'
+    | 'DatabaseRedundant'
     | 'ScaledByLoad'
     | 'SchemaContracted';
   readonly status: 'True' | 'False';

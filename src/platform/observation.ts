@@ -96,6 +96,8 @@ export interface DatabaseMember extends Pick<ServerState, 'state' | 'problem'> {
   readonly pid?: number;
   /** Up to where it has the writes, of several servers. */
   readonly gtid?: string;
+  /** By how many seconds a replica is behind, where it knows. */
+  readonly behind?: number;
 }
 
 /** Whether a server could be started as it is wanted, tried while the one before it runs on; on a cluster. */
@@ -120,6 +122,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly changing?: string;
   /** What is asked of its volumes and can't be had, and what to do; on a cluster. */
   readonly volumeProblem?: string;
+  /** What would happen if the primary of several servers failed now; on a cluster. */
+  readonly outlook?: { readonly sentence: string; readonly isSafe: boolean };
 }
 
 /** The process that numbers the entries of the application's logs. */

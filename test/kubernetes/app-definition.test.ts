@@ -182,6 +182,7 @@ const STATUS: Complete<Status> = {
         pid: 1,
         problem: 'none',
         gtid: '0-1-2',
+        behind: 1,
       } satisfies Complete<NonNullable<Status['database']['members']>[number]>,
     ],
   } satisfies Complete<Status['database']>,

@@ -89,10 +89,11 @@ describe('a database with several servers', () => {
 
   it('hands over when the pod of the primary is evicted', (t) =>
     under(t, async () => {
+      await app.toldOf(await app.well(SERVERS));
       const primary = await app.primary();
       assert.equal(await holdfast.client.evict(primary.metadata), 'evicted');
       await anotherPrimary(primary);
-      await app.well(SERVERS);
+      await app.toldOf(await app.well(SERVERS));
     }));
 
   it('starts its servers anew one after the other when they change, the primary last', (t) =>

@@ -962,6 +962,10 @@ spec:
                           gtid:
                             type: string
                             description: Up to where it has the writes.
+                          behind:
+                            type: integer
+                            format: int64
+                            description: By how many seconds a replica is behind.
                       x-kubernetes-list-type: atomic
                     problem:
                       type: string

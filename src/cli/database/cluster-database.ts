@@ -1,56 +1,35 @@
 /** The database of an application on a cluster, for `holdfast database`. */
-import { defined } from '../../app/defined.ts';
 import { UserError } from '../../app/failure.ts';
 import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
+import type { Status } from '../../controller/status.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
 import type { LeaseStore } from '../../database/replication/lease-store.ts';
-import type { MemberState } from '../../database/replication/member-parts.ts';
-import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
 import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
 import { accountsSecret } from '../../platform/kubernetes/objects/database-objects.ts';
 import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
-import type { DatabaseMember } from '../../platform/observation.ts';
 import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
 import { clusterPlaceOf } from '../cluster-place.ts';
+import { withAgentsWords } from './agents-words.ts';
 import type { UrlOptions } from './database-options.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
-
-/** How long an agent may take; ms. */
-const ANSWER_TIMEOUT = 2_000;
 
 export async function clusterLease(options: CommonOptions, context: VerbContext): Promise<LeaseStore> {
   const { client, ref } = await clusterPlaceOf(options, context);
   return new ConfigMapLease({ client, namespace: ref.namespace, name: namesOf(ref.name).database });
 }
 
-/** Up to where each server has the writes, as its agent says; asked through the API server, which not everybody may do. */
-export async function withPositions(
-  members: readonly DatabaseMember[],
+/** With what the agents say. */
+export async function clusterDatabase(
+  database: Status['database'],
   options: CommonOptions,
   context: VerbContext,
-): Promise<readonly DatabaseMember[]> {
+): Promise<Status['database']> {
   const { client, ref } = await clusterPlaceOf(options, context);
-  const position = async ({ id }: DatabaseMember): Promise<string | undefined> => {
-    const pod = objectPath(
-      RESOURCE_TYPES.Pod,
-      { namespace: ref.namespace, name: `${id}:${PORTS.state}` },
-      'proxy',
-    );
-    try {
-      const { status, body } = await client.raw('GET', `${pod}/member`, {
-        signal: AbortSignal.timeout(ANSWER_TIMEOUT),
-      });
-      return status === 200 ? (JSON.parse(body.toString()) as MemberState).gtid : undefined;
-    } catch {
-      return undefined;
-    }
-  };
-  return Promise.all(
-    members.map(async (member) => ({ ...member, ...defined({ gtid: await position(member) }) })),
-  );
+  return withAgentsWords(database, client, ref.namespace);
 }
 
 /** As pods of the namespace and others of the cluster reach it. */

@@ -17,6 +17,7 @@ import { DATABASE_PROXY, isDatabaseServer } from '../../platform/machine/process
 import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
 import { survivors } from '../../platform/machine/survivors.ts';
 import type { SwitchoverOptions, UrlOptions } from './database-options.ts';
+import { progressOf } from './member-words.ts';
 import { EXIT_FAILED, print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 import { controlOf, notRunning, placeOf, requireRunning } from '../verb-context.ts';
@@ -43,13 +44,14 @@ async function statusOf(options: CommonOptions, context: VerbContext): Promise<S
   if (status === undefined || status.database.topology === 'none')
     throw new UserError('the application has no database');
   const { database } = status;
-  if (options.context === undefined || !hasSeveralServers(database)) return database;
-  const { withPositions } = await import('./cluster-database.ts');
-  return { ...database, members: await withPositions(database.members ?? [], options, context) };
+  if (options.context === undefined) return database;
+  return (await import('./cluster-database.ts')).clusterDatabase(database, options, context);
 }
 
-function memberLine({ id, role, state, address = '', gtid = '', problem }: DatabaseMember): string {
-  const line = `${id.padEnd(12)} ${role.padEnd(8)} ${state.padEnd(9)} ${address} ${gtid}`.trimEnd();
+function memberLine(member: DatabaseMember): string {
+  const { id, role, state, address = '', problem } = member;
+  const line =
+    `${id.padEnd(12)} ${role.padEnd(8)} ${state.padEnd(9)} ${address} ${progressOf(member)}`.trimEnd();
   return problem === undefined ? line : `${line}\n  ${problem}`;
 }
 

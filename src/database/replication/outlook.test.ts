@@ -13,3 +13,9 @@ test('only with a standby is somebody there to take over', () => {
   for (const other of [lease, { ...lease, state: 'promoting' as const }, NO_LEASE, undefined])
     assert.equal(outlook('replication', other).isSafe, false);
 });
+
+test('without a standby it is said whether writes wait or are made alone', () => {
+  assert.match(outlook('replication', lease).sentence, /each write waits until a replica has it/);
+  assert.match(outlook('replication', { ...lease, alone: true }).sentence, /made at a alone/);
+  assert.doesNotMatch(outlook('galera', lease).sentence, /each write waits/);
+});

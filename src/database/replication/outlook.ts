@@ -28,11 +28,14 @@ export function outlook(topology: string, lease: Lease | undefined): Outlook {
       sentence: `No replica acknowledges writes: they are made at ${primary} alone. If it failed now, writes would wait until it is back.`,
       isSafe: false,
     };
-  if (standby === null)
+  if (standby === null) {
+    const now =
+      topology === 'replication' ? 'There is no standby: each write waits until a replica has it. ' : '';
     return {
-      sentence: `If ${primary} failed now, writes would wait until it is back: no other server has all of them yet.`,
+      sentence: `${now}If ${primary} failed now, writes would wait until it is back: no other server has all of them yet.`,
       isSafe: false,
     };
+  }
   return {
     sentence: `If ${primary} failed now, ${standby.id} would take over: it has every write that was acknowledged.`,
     isSafe: true,

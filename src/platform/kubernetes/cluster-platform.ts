@@ -40,7 +40,7 @@ import { routingStructure } from './objects/routing-structure.ts';
 import type { AppObject, ConfigMap, Deployment, Secret } from './observe/kinds.ts';
 import type { DatabaseTurns } from './database-turns.ts';
 import { observeApplication } from './observe/observe-application.ts';
-import { databaseNameIn, presentMembers } from './observe/observe-members.ts';
+import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
 import type { AskRouters } from './router-states.ts';
 import type { LoadLooks } from '../../scaling/load-looks.ts';
 
@@ -214,6 +214,7 @@ export class ClusterPlatform {
       random,
       certificate: makeGroupCertificate,
       members: presentMembers(view, { namespace, name: this.#name }),
+      lease: leaseOf(view, this.#ref()),
       deleteData: object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true',
       isInForce:
         view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(this.#name).memory })?.data?.[

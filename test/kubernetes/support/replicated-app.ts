@@ -1,4 +1,5 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
+import { valueAt } from '../../../src/app/raw-value.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
 import type { Lease } from '../../../src/database/replication/lease.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
@@ -91,6 +92,26 @@ export class ReplicatedApp implements AsyncDisposable {
     });
     if (lease === undefined) throw new Error('there is no lease');
     return lease;
+  }
+
+  /** Waits until the App tells who would take over, by its condition and by an Event, and a server may be evicted. */
+  async toldOf({ primary, standby }: Lease): Promise<void> {
+    const { client } = this.#holdfast;
+    const words = `If ${primary ?? ''} failed now, ${standby?.id ?? ''} would take over`;
+    await this.until(`the App says: ${words}`, async () => {
+      const app = await client.get<AppObject>(RESOURCE_TYPES.App, this.#ref(NAME));
+      const conditions = (app?.status?.['conditions'] ?? []) as Condition[];
+      const events = await client.raw(
+        'GET',
+        `/apis/events.k8s.io/v1/namespaces/${this.#namespace.name}/events`,
+      );
+      const budget = await client.get(RESOURCE_TYPES.PodDisruptionBudget, this.#ref(namesOf(NAME).database));
+      return (
+        conditionOf({ status: { conditions } }, 'DatabaseRedundant')?.message?.startsWith(words) === true &&
+        events.body.toString().includes(words) &&
+        valueAt(budget, 'status', 'disruptionsAllowed') === 1
+      );
+    });
   }
 
   async lease(): Promise<Lease> {

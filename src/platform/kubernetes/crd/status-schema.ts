@@ -49,6 +49,7 @@ export function statusSchema(): object {
           pid: number('Its process, on a machine.'),
           problem: text('What is wrong.'),
           gtid: text('Up to where it has the writes.'),
+          behind: number('By how many seconds a replica is behind.'),
         }),
       ),
     }),

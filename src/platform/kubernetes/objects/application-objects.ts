@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { defined } from '../../../app/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
+import type { Lease } from '../../../database/replication/lease.ts';
 import type { OwnerReference } from '../api/kube-object.ts';
 import type { Secret } from '../observe/kinds.ts';
 import type { MigrationFiles } from './added-parts.ts';
@@ -36,6 +37,8 @@ export interface Surroundings {
   readonly certificate: () => string;
   /** Pods of servers of the database that know each other, as there are now. */
   readonly members: readonly string[];
+  /** Their roles now. */
+  readonly lease?: Lease | undefined;
 }
 
 /** Objects of the database, the ledger and the secrets. @throws UserError for what the file names and the cluster lacks */

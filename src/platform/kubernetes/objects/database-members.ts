@@ -2,6 +2,7 @@
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
+import type { Lease } from '../../../database/replication/lease.ts';
 import { manifest, type About, type Manifest } from './manifest.ts';
 import { databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
 import { httpProbe } from './pod-parts.ts';
@@ -95,10 +96,23 @@ export function memberObjects(app: App, about: About, deleteData: boolean): Mani
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
       subjects: [{ kind: 'ServiceAccount', name, namespace: about.namespace }],
     }),
-    manifest('policy/v1 PodDisruptionBudget', name, about, {
-      spec: { maxUnavailable: 1, selector: { matchLabels: selectorOf(app.name, 'database') } },
-    }),
   ];
+}
+
+/**
+ * One server may be evicted at a time, and none that works while the primary has no standby. A pod is ready when its own server
+ * answers, so all may be ready while no replica has everything: then the primary could not hand over, and a replica is what it waits for.
+ */
+export function memberBudget(app: App, about: About, lease: Lease | undefined): Manifest {
+  const isNeeded = lease !== undefined && lease.primary !== null && lease.standby === null;
+  return manifest('policy/v1 PodDisruptionBudget', namesOf(app.name).database, about, {
+    spec: {
+      maxUnavailable: isNeeded ? 0 : 1,
+      // A server that does not work anyway holds no drain up.
+      unhealthyPodEvictionPolicy: isNeeded ? 'AlwaysAllow' : 'IfHealthyBudget',
+      selector: { matchLabels: selectorOf(app.name, 'database') },
+    },
+  });
 }
 
 /**

@@ -1,7 +1,8 @@
 /** The objects of the application's own MariaDB: a StatefulSet, with a pod and a volume for each server. Pure. */
 import type { App, OwnDatabase } from '../../../app/model.ts';
+import type { Lease } from '../../../database/replication/lease.ts';
 import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
-import { memberObjects, membersOf, type MembersDifference } from './database-members.ts';
+import { memberBudget, memberObjects, membersOf, type MembersDifference } from './database-members.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import {
   binarySize,
@@ -22,6 +23,8 @@ export interface DatabaseInput {
   readonly owner: About['owner'];
   /** The data goes when the App goes. */
   readonly deleteData: boolean;
+  /** The roles of several servers now. */
+  readonly lease?: Lease | undefined;
 }
 
 /** How long mariadbd may take to write everything down at its end, and to recover at its start; s. */
@@ -55,7 +58,9 @@ export function databaseObjects(input: DatabaseInput): WantedObject[] {
   return [
     headlessService(app.name, about),
     statefulSet(input, app.database, { about, members }),
-    ...(members === undefined ? [] : memberObjects(app, about, input.deleteData)),
+    ...(members === undefined
+      ? []
+      : [...memberObjects(app, about, input.deleteData), memberBudget(app, about, input.lease)]),
   ].map((object) => ({ phase: 'database', part: 'database', manifest: object }));
 }
 

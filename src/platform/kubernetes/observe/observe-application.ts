@@ -38,7 +38,7 @@ import { observeLedger } from './observe-ledger.ts';
 import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
-import { leaseOf, membersChange } from './observe-members.ts';
+import { leaseOf, membersChange, outlookOf } from './observe-members.ts';
 import { observeRollout } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
 import { observeScaling } from './observe-scaling.ts';
@@ -181,7 +181,7 @@ function seenDatabase(
     ...databaseOf(members),
     address,
     ...membersChange(wanted.app, view, input),
-    ...defined({ volumeProblem: problems.find(Boolean), trial }),
+    ...defined({ volumeProblem: problems.find(Boolean), trial, outlook: outlookOf(wanted.app, view, input) }),
   };
 }
 

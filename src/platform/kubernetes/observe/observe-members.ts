@@ -5,6 +5,7 @@ import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
 import { leaseVerdict, type LeaseVerdict } from '../../../database/replication/lease-verdict.ts';
 import { nextToReplace } from '../../../database/replication/next-to-replace.ts';
+import { outlook, type Outlook } from '../../../database/replication/outlook.ts';
 import type { DatabaseObservation } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { leaseIn } from '../database/config-map-lease.ts';
@@ -20,6 +21,13 @@ export function leaseOf(view: ClusterView, { namespace, name }: AppRef): Lease |
     // Damaged by hand: the members say so themselves.
     return undefined;
   }
+}
+
+/** What would happen if the primary failed now; undefined unless several servers are wanted and have begun. */
+export function outlookOf(app: App, view: ClusterView, ref: AppRef): Outlook | undefined {
+  const lease = leaseOf(view, ref);
+  if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
+  return outlook(app.database.topology, lease);
 }
 
 /** Whether the servers may become what the file wants. */

@@ -1,0 +1,37 @@
+/**
+ * What only the agents of a database on a cluster know: position, lag and trouble of each server. That changes with every write, so the
+ * App does not have it. They are asked through the API server, which not everybody may do.
+ */
+import { defined } from '../../app/defined.ts';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import type { Status } from '../../controller/status.ts';
+import type { MemberState } from '../../database/replication/member-parts.ts';
+import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
+import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { PORTS } from '../../platform/kubernetes/objects/names.ts';
+
+/** How long an agent may take; ms. */
+const ANSWER_TIMEOUT = 2_000;
+
+export async function withAgentsWords(
+  database: Status['database'],
+  client: Pick<KubeClient, 'raw'>,
+  namespace: string,
+): Promise<Status['database']> {
+  if (!hasSeveralServers(database)) return database;
+  const ask = async (id: string): Promise<MemberState | undefined> => {
+    const pod = objectPath(RESOURCE_TYPES.Pod, { namespace, name: `${id}:${PORTS.state}` }, 'proxy');
+    try {
+      const signal = AbortSignal.timeout(ANSWER_TIMEOUT);
+      const { status, body } = await client.raw('GET', `${pod}/member`, { signal });
+      return status === 200 ? (JSON.parse(body.toString()) as MemberState) : undefined;
+    } catch {
+      return undefined;
+    }
+  };
+  const members = (database.members ?? []).map(async (member) => {
+    const { gtid, behind, problem = member.problem } = (await ask(member.id)) ?? {};
+    return { ...member, ...defined({ gtid, behind, problem }) };
+  });
+  return { ...database, members: await Promise.all(members) };
+}

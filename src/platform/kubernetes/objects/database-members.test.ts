@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { appFromData } from '../../../app/parse.ts';
+import { valueAt } from '../../../app/raw-value.ts';
+import { FULL, surroundings } from '../../../../test/simulation/rendered.ts';
+import { NO_LEASE, type Lease } from '../../../database/replication/lease.ts';
+import { foundation } from './application-objects.ts';
+
+function mayBeEvicted(lease: Lease | undefined): unknown {
+  const app = appFromData({ ...FULL, database: { topology: 'replication' } });
+  const budget = foundation(app, surroundings({ lease })).find(
+    ({ manifest }) => manifest.kind === 'PodDisruptionBudget' && manifest.metadata.name === 'shop-database',
+  );
+  return valueAt(budget?.manifest, 'spec', 'maxUnavailable');
+}
+
+test('one server of a database may be evicted at a time, and none while the primary has no standby', () => {
+  const alone = { ...NO_LEASE, primary: 'shop-database-0', state: 'active' } as const;
+  assert.equal(mayBeEvicted({ ...alone, standby: { id: 'shop-database-1', life: 'a' } }), 1);
+  assert.equal(mayBeEvicted(alone), 0);
+  assert.equal(mayBeEvicted(NO_LEASE), 1);
+  assert.equal(mayBeEvicted(undefined), 1);
+});
