@@ -1,6 +1,8 @@
-/** What the table "Order and time" of docs/database.md says of several servers, asked for at a running application. */
+/** What the table "Order and time" of docs/database.md says, asked for at a running application. */
 import assert from 'node:assert/strict';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { openPool } from '../../examples/community/shared/database.ts';
+import { readOwnWrites } from '../../examples/community/shared/replicas.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 
 export interface Addresses {
@@ -10,15 +12,18 @@ export interface Addresses {
 
 const ROWS = 200;
 
-/** Has to find the table `one_after_the_other`, `stamped` and `numbered` free. */
+/** How a reader comes to see what a writer has written. */
+const OWN_WRITE = { single: () => Promise.resolve(), replication: waitAsReplica, galera: waitAsGalera };
+
+/** Has to find the table names `one_after_the_other` and `stamped` free. */
 export async function assertOrderAndTime(
   addresses: Addresses,
-  topology: 'replication' | 'galera',
+  topology: keyof typeof OWN_WRITE,
 ): Promise<void> {
   const [writer, reader] = [await connect(addresses.writes), await connect(addresses.reads)];
   try {
     await writer.query('CREATE TABLE one_after_the_other (n INT PRIMARY KEY)');
-    const ownWrite = topology === 'galera' ? waitAsGalera : waitAsReplica;
+    const ownWrite = OWN_WRITE[topology];
     await ownWrite(writer, reader);
     await assertSameOrder(writer, reader);
     await writer.query(
@@ -30,18 +35,21 @@ export async function assertOrderAndTime(
     await writer.query('INSERT INTO stamped (said) VALUES (NOW())');
     await writer.query('ROLLBACK');
     await writer.query('INSERT INTO stamped (said, id, chance) VALUES (NOW(6), UUID(), RAND())');
+    await writer.query('INSERT INTO stamped (said) SELECT NOW(6) FROM seq_1_to_2');
+    await writer.query('INSERT INTO stamped (said) VALUES (NOW(6))');
     await ownWrite(writer, reader);
     const rows = await rowsOf(writer, 'SELECT * FROM stamped ORDER BY n');
     assert.deepEqual(
       rows.map(({ n }) => n as unknown),
-      [1, 3],
-      'a rollback leaves a gap, and nothing else does',
+      [1, 3, 4, 5, 7],
+      'a rollback and an INSERT ... SELECT leave gaps, and nothing else does',
     );
     assert.deepEqual(
       await rowsOf(reader, 'SELECT * FROM stamped ORDER BY n'),
       rows,
       'a stored time is the same everywhere',
     );
+    await assertExampleReads(addresses, writer, topology !== 'single');
   } finally {
     writer.destroy();
     reader.destroy();
@@ -63,6 +71,28 @@ async function assertSameOrder(writer: Connection, reader: Connection): Promise<
     seen = Number(row?.['last']);
   }
   await written;
+}
+
+/** The helper of the example sees each write at once, and reads at a replica where there is one. */
+async function assertExampleReads(
+  { writes, reads }: Addresses,
+  writer: Connection,
+  hasReplicas: boolean,
+): Promise<void> {
+  const pools = { primary: openPool(writes), replicas: hasReplicas ? openPool(reads) : undefined };
+  const question = 'SELECT MAX(n) AS last, @@read_only AS isReplica FROM one_after_the_other';
+  const servers = new Set<boolean>();
+  try {
+    for (let n = ROWS + 1; n <= ROWS + 20; n += 1) {
+      await writer.query('INSERT INTO one_after_the_other VALUES (?)', [n]);
+      const [row] = await readOwnWrites(pools, (sql) => sql<RowDataPacket[]>(question));
+      assert.equal(row?.['last'], n);
+      servers.add(row?.['isReplica'] === 1);
+    }
+    assert.equal(servers.has(true), hasReplicas);
+  } finally {
+    await Promise.all([pools.primary.end(), pools.replicas?.end()]);
+  }
 }
 
 /** As docs/database.md tells applications to. */

@@ -12,6 +12,7 @@ import { initialiseDataFolder } from '../../src/database/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
 import { freePort } from '../support/free-port.ts';
 import { databaseAnswers, startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
+import { assertOrderAndTime } from './order-and-time.ts';
 
 const searchPath = process.env['PATH'] ?? '';
 const never = new AbortController().signal;
@@ -90,6 +91,11 @@ test('the migrator changes the schema, and may not pass its rights on', async ()
   });
   await refused(url, `GRANT SELECT ON a_b.* TO '${login.user}'@'localhost'`);
   await refused(url, 'CREATE DATABASE other');
+});
+
+test('order, time and numbers are as the manual says of one server', async () => {
+  const url = server.urlOf(accounts.migrator);
+  await assertOrderAndTime({ writes: url, reads: url }, 'single');
 });
 
 test('nobody logs in without a password', async () => {

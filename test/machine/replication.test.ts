@@ -57,6 +57,12 @@ test('one server becomes three with its data, the next one takes over what was w
   await ask(app, 'INSERT INTO item VALUES (2)');
   const addresses = { writes: await urlOf(app), reads: await urlOf(app, '--read') };
   await assertOrderAndTime(addresses, 'replication');
+  const { members = [] } = (await app.status()).database;
+  for (const { id, pid, address, state, gtid } of members.filter(({ role }) => role === 'primary'))
+    assert.match(`${id} ${pid} ${address} ${state} ${gtid}`, /^database \d+ 127\.0\.0\.1:\d+ ready 0-1-\d+$/);
+  await eventually('position and lag of a replica are shown', async () =>
+    /replica, [\d.:]+, 0-1-\d+, \d+ s behind/.test((await app.run(['status'])).stdout),
+  );
 
   const identity = join(app.state.database, 'database.identity');
   process.kill((JSON.parse(readFileSync(identity, 'utf8')) as { pid: number }).pid, 'SIGKILL');

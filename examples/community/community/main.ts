@@ -10,9 +10,10 @@ import { addCommunityRoutes } from './routes.ts';
 
 const settings = readSettings(process.env);
 const pool = openPool(settings.databaseUrl);
+const replicas = settings.databaseReadUrl === undefined ? undefined : openPool(settings.databaseReadUrl);
 const lifecycle = newLifecycle();
 const app = serviceApp(settings.instance, lifecycle, () => checkDatabase(pool));
 await addPage(app);
-addCommunityRoutes(app, { instance: settings.instance, tokenKey: settings.tokenKey, pool });
+addCommunityRoutes(app, { instance: settings.instance, tokenKey: settings.tokenKey, pool, replicas });
 await serveUntilSignal(app, settings, lifecycle);
-await pool.end();
+await Promise.all([pool.end(), replicas?.end()]);

@@ -1,15 +1,16 @@
 /** What community reads in the members table. */
 import type { Pool } from 'mysql2/promise';
 import { withConnection } from '../shared/database.ts';
+import { readOwnWrites, type Pools } from '../shared/replicas.ts';
 
 export interface Member {
   readonly email: string;
   readonly name: string;
 }
 
-/** The first hundred members, oldest first: enough for a list to choose from. */
-export function listMembers(pool: Pool): Promise<Member[]> {
-  return withConnection(pool, (sql) =>
+/** The first hundred members, oldest first: enough for a list to choose from. Who has just registered is in it. */
+export function listMembers(pools: Pools): Promise<Member[]> {
+  return readOwnWrites(pools, (sql) =>
     sql<Member[]>('SELECT email, name FROM members ORDER BY id LIMIT 100'),
   );
 }

@@ -12,12 +12,14 @@ export interface Community {
   readonly instance: string;
   readonly tokenKey: string;
   readonly pool: Pool;
+  /** For reads, where the database has several servers. */
+  readonly replicas: Pool | undefined;
 }
 
-export function addCommunityRoutes(app: Hono, { instance, tokenKey, pool }: Community): void {
+export function addCommunityRoutes(app: Hono, { instance, tokenKey, pool, replicas }: Community): void {
   app.get('/members', async (c) => {
     callerOf(c.req.header('authorization'), tokenKey);
-    return c.json({ instance, members: await listMembers(pool) }, 200, NO_STORE);
+    return c.json({ instance, members: await listMembers({ primary: pool, replicas }) }, 200, NO_STORE);
   });
 
   app.get('/balance', async (c) => {

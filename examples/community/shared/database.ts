@@ -89,6 +89,7 @@ const RETRYABLE = new Set([
   'ER_LOCK_WAIT_TIMEOUT',
   'ER_OPTION_PREVENTS_STATEMENT', // the server is read-only: a failover is under way
   'ER_SERVER_SHUTDOWN',
+  'ER_UNKNOWN_COM_ERROR', // a server of a Galera cluster has lost the others
 ]);
 
 function sqlOn(connection: Connection): Sql {

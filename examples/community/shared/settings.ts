@@ -6,6 +6,8 @@ export interface Settings {
   readonly instance: string;
   /** `mysql://user:password@host:port/database` */
   readonly databaseUrl: string;
+  /** The same for reads at replicas; only with several servers. */
+  readonly databaseReadUrl?: string;
   /** Secret that signs the tokens, the same for both services. */
   readonly tokenKey: string;
 }
@@ -26,6 +28,13 @@ export function readSettings(env: NodeJS.ProcessEnv): Settings {
     port: Number(PORT),
     instance: INSTANCE,
     databaseUrl: DATABASE_URL,
+    ...readUrlIn(env),
     tokenKey: TOKEN_KEY,
   };
+}
+
+function readUrlIn({ DATABASE_READ_URL }: NodeJS.ProcessEnv): Pick<Settings, 'databaseReadUrl'> {
+  if (DATABASE_READ_URL === undefined) return {};
+  if (URL.canParse(DATABASE_READ_URL)) return { databaseReadUrl: DATABASE_READ_URL };
+  throw new Error('environment: DATABASE_READ_URL must be a URL like DATABASE_URL');
 }
