@@ -1,13 +1,15 @@
 /**
- * A database of three servers: how long writes wait when the primary is killed, stands still, or hands over; and what a write costs beside
- * one server alone, both as `up` configures them. All of it runs on one machine.
+ * A database of three servers: how long writes wait when the primary is killed, stands still, is cut off, or hands over; and what a
+ * write costs beside one server alone, both as `up` configures them. All of it runs on one machine.
  */
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../src/database/connection-url.ts';
 import { WriteAddress } from '../test/database/clients/write-address.ts';
-import { ReplicatedDatabase, type Differences } from '../test/database/replicated.ts';
+import type { Differences } from '../test/database/placed.ts';
+import { Machines } from '../test/database/machines.ts';
+import { ReplicatedDatabase } from '../test/database/replicated.ts';
 import { until } from '../test/database/verb.ts';
 import { Writers } from '../test/database/writers.ts';
 import type { Bench } from './bench.ts';
@@ -17,23 +19,78 @@ import { writeCosts } from './write-cost.ts';
 const TIMES = 5;
 const CLIENTS = 8;
 const FROZEN = 8_000;
-const GOALS = { killed: 2, frozen: 6, switchover: 0.5 };
+const GOALS = { killed: 2, frozen: 6, 'cut-off': 6, switchover: 0.5 };
 
 export const database: Bench = {
-  title: 'a primary that is killed, frozen or replaced, and what its standby costs',
-  run: (progress) => measure('database', {}, progress),
+  title: 'a primary that is killed, frozen, cut off or replaced, and what its standby costs',
+  run: (progress) => measureAll('database', {}, progress),
 };
 
 export const galera: Bench = {
   title: 'the same of the server of a Galera cluster that takes writes',
-  run: (progress) => measure('galera', { isGalera: true }, progress),
+  run: (progress) => measureAll('galera', { isGalera: true }, progress),
 };
 
-async function measure(
+type Progress = Parameters<Bench['run']>[0];
+
+/** @returns what mends it, where that does not happen by itself */
+type Fault = () => Promise<(() => Promise<void>) | void>;
+
+async function measureAll(
   title: string,
   differences: Differences,
-  progress: Parameters<Bench['run']>[0],
+  progress: Progress,
 ): Promise<Measurement[]> {
+  const onOneMachine = await measure(title, differences, progress);
+  if (process.getuid?.() === 0) return [...onOneMachine, await cutOff(title, differences, progress)];
+  progress('cut-off: not measured, since only root can make network namespaces');
+  return onOneMachine;
+}
+
+/** Each server is in a network namespace; that of the primary reaches neither the others, nor the clients, nor the lease any more. */
+async function cutOff(title: string, differences: Differences, progress: Progress): Promise<Measurement> {
+  await using machines = await Machines.create(3);
+  await using servers = await ReplicatedDatabase.create(3, { ...differences, machines });
+  for (const { id } of servers.members) servers.start(id);
+  return await pausesOf(servers, { title, name: 'cut-off', progress }, async () => {
+    const primary = (await servers.lease()).primary ?? '';
+    await servers.plug(primary, false);
+    return async () => {
+      await servers.plug(primary, true);
+      await servers.complete();
+    };
+  });
+}
+
+async function pausesOf(
+  servers: ReplicatedDatabase,
+  {
+    title,
+    name,
+    progress,
+  }: { readonly title: string; readonly name: keyof typeof GOALS; readonly progress: Progress },
+  fault: Fault,
+): Promise<Measurement> {
+  const found: number[] = [];
+  await using writers = await writing(servers);
+  while (found.length < TIMES) {
+    await servers.healthy();
+    await delay(500);
+    const mend = await fault();
+    found.push((await writers.longestPause(FROZEN)) / 1000);
+    progress(`${name}: writes waited for ${found.at(-1)?.toFixed(2) ?? ''} s`);
+    await mend?.();
+  }
+  return {
+    name: `${title}.${name}`,
+    value: median(found),
+    unit: 's',
+    goal: GOALS[name],
+    about: `longest pause of ${CLIENTS} clients that write, median, ${spread(found)}`,
+  };
+}
+
+async function measure(title: string, differences: Differences, progress: Progress): Promise<Measurement[]> {
   await using servers = await ReplicatedDatabase.create(3, differences);
   await using single = await ReplicatedDatabase.create(1);
   for (const { id } of servers.members) servers.start(id);
@@ -41,24 +98,8 @@ async function measure(
   await single.store.change(await single.lease(), { epoch: 1, primary: 'db-1', state: 'active' });
   await untilReached(single.url('db-1'));
   const measurements: Measurement[] = [];
-  const pauses = async (name: keyof typeof GOALS, fault: () => Promise<void>): Promise<void> => {
-    const found: number[] = [];
-    await using writers = await writing(servers);
-    while (found.length < TIMES) {
-      await servers.healthy();
-      await delay(500);
-      await fault();
-      found.push((await writers.longestPause(FROZEN)) / 1000);
-      progress(`${name}: writes waited for ${found.at(-1)?.toFixed(2) ?? ''} s`);
-    }
-    measurements.push({
-      name: `${title}.${name}`,
-      value: median(found),
-      unit: 's',
-      goal: GOALS[name],
-      about: `longest pause of ${CLIENTS} clients that write, median, ${spread(found)}`,
-    });
-  };
+  const pauses = async (name: keyof typeof GOALS, fault: Fault): Promise<void> =>
+    void measurements.push(await pausesOf(servers, { title, name, progress }, fault));
   const primary = async (): Promise<string> => (await servers.lease()).primary ?? '';
   await pauses('killed', async () => void process.kill(servers.serverOf(await primary()), 'SIGKILL'));
   await pauses('frozen', async () => {

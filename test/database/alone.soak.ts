@@ -4,10 +4,13 @@ import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { outlook } from '../../src/database/replication/outlook.ts';
-import { ReplicatedDatabase, type Differences } from './replicated.ts';
+import { connected } from './connected.ts';
+import type { Differences } from './placed.ts';
+import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 
-const WAITS = 8_000;
+/** Much longer than a write waits where it may be made alone; s. */
+const WAITS = 8;
 
 /** A primary whose two replicas have gone, with one write in it, and a connection to it. */
 async function withoutReplicas(
@@ -35,8 +38,16 @@ async function withoutReplicas(
 test('writes wait for a replica', async () => {
   await withoutReplicas({}, async (database, connection) => {
     const write = connection.query('INSERT INTO written VALUES (1)').then(() => 'made');
-    const late = new Promise((resolve) => setTimeout(resolve, WAITS, 'waits'));
-    assert.equal(await Promise.race([write, late]), 'waits');
+    const admin = await connected(database, (await database.lease()).primary ?? '', 'holdfast');
+    const waited =
+      'SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = ? AND INFO IS NOT NULL AND TIME >= ?';
+    await until(
+      () => `the write has waited: ${database.told()}`,
+      async () => ((await admin.query(waited, [connection.threadId, WAITS]))[0] as unknown[]).length > 0,
+    );
+    admin.destroy();
+    assert.match(outlook('replication', await database.lease()).sentence, /each write waits/);
+    assert.equal(await Promise.race([write, Promise.resolve('waits')]), 'waits');
     for (const { id } of database.members) if (id !== (await database.lease()).primary) database.start(id);
     assert.equal(await write, 'made');
   });

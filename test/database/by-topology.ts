@@ -1,5 +1,5 @@
 /** A database whose servers change how they copy each other. */
-import { createConnection } from 'mysql2/promise';
+import { createConnection, type Connection } from 'mysql2/promise';
 import type { SeveralServers } from '../../src/app/several-servers.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
@@ -8,11 +8,48 @@ import { until } from './verb.ts';
 /** Starts all servers, with the table that clients write to. */
 export async function begin(database: ReplicatedDatabase): Promise<void> {
   for (const { id } of database.members) database.start(id);
-  const { primary } = await database.healthy();
-  const url = database.url(primary ?? '', 'holdfast-migrator');
-  const migrator = await createConnection(connectionOptions(url));
-  await migrator.query('CREATE TABLE written (id BIGINT PRIMARY KEY)');
-  migrator.destroy();
+  await database.healthy();
+  await asMigrator(database, (migrator) =>
+    migrator.query('CREATE TABLE IF NOT EXISTS written (id BIGINT PRIMARY KEY)').then(() => undefined),
+  );
+}
+
+/**
+ * Repeats the work, as an application has to: a Galera cluster refuses it at the end of a copy, and when a busy machine has kept
+ * its servers from answering each other for a second.
+ */
+export async function asMigrator(
+  database: ReplicatedDatabase,
+  work: (migrator: Connection) => Promise<void>,
+): Promise<void> {
+  let refusal: unknown;
+  await until(
+    () => `the tables are made: ${String(refusal)}\n${database.told()}`,
+    () =>
+      atPrimary(database, work).then(
+        () => true,
+        (error: unknown) => {
+          if (database.topology !== 'galera') throw error;
+          refusal = error;
+          return false;
+        },
+      ),
+  );
+}
+
+async function atPrimary(
+  database: ReplicatedDatabase,
+  work: (migrator: Connection) => Promise<void>,
+): Promise<void> {
+  const { primary } = await database.lease();
+  const migrator = await createConnection(
+    connectionOptions(database.url(primary ?? '', 'holdfast-migrator')),
+  );
+  try {
+    await work(migrator);
+  } finally {
+    migrator.destroy();
+  }
 }
 
 export async function endAgent(

@@ -8,16 +8,22 @@ import { fileURLToPath } from 'node:url';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { Lease } from '../../src/database/replication/lease.ts';
 import { contradictionsIn } from './kept-writes.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SlowNetwork } from './slow-network.ts';
+import { until } from './verb.ts';
 import { Writers } from './writers.ts';
 
 type Fault = (database: ReplicatedDatabase, lease: Lease) => Promise<void>;
 
 /** Faults in a row, of which one has to lose something. */
 const TIMES = 4;
+/** Writes that a standby has acknowledged and not applied. */
+const BEHIND = 20;
+/** How long an agent stands still: longer than a lease holds; ms. */
+const FROZEN = 3_500;
 
 const killServer: Fault = async (database, { primary }) =>
   void process.kill(database.serverOf(primary ?? ''), 'SIGKILL');
@@ -28,9 +34,20 @@ const killWhileBehind: Fault = async (database, lease) => {
   const standby = await createConnection(connectionOptions(url));
   standby.on('error', () => undefined);
   await standby.query('LOCK TABLES written READ');
-  await delay(500);
+  await until(
+    () => `the standby is behind: ${database.told()}`,
+    async () => {
+      const { received, gtid } = (await database.stateOf(lease.standby?.id ?? '')) ?? {};
+      return sequenceOf(received) - sequenceOf(gtid) > BEHIND;
+    },
+  );
+  const said = (): number => database.told().split(/applies what it has received|takes over/).length;
+  const before = said();
   await killServer(database, lease);
-  await delay(600);
+  await until(
+    () => `the standby is about to take over: ${database.told()}`,
+    () => said() > before,
+  );
   standby.destroy();
 };
 
@@ -38,7 +55,7 @@ const killWhileBehind: Fault = async (database, lease) => {
 const freezeAgent: Fault = async (database, { primary }) => {
   const agent = database.agents.get(primary ?? '');
   agent?.kill('SIGSTOP');
-  await delay(3_500);
+  await delay(FROZEN);
   agent?.kill('SIGCONT');
 };
 

@@ -6,7 +6,8 @@ import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease } from '../../src/database/replication/lease.ts';
 import { randomFrom } from './random.ts';
-import type { ReplicatedDatabase, Differences } from './replicated.ts';
+import type { Differences } from './placed.ts';
+import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 
 const FAULTS = Number(process.env['HOLDFAST_DATABASE_FAULTS'] ?? 20);

@@ -3,36 +3,25 @@
  * server has all that was acknowledged.
  */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
-import { mkdir, open, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
-import { createConnection, type Connection } from 'mysql2/promise';
-import { connectionOptions } from '../../src/database/connection-url.ts';
+import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { Lease } from '../../src/database/replication/lease.ts';
 import { begin } from './by-topology.ts';
+import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
+import { SmallDisk } from './small-disk.ts';
 import { keepsWrites, type WorkUnderWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 import type { Writers } from './writers.ts';
 
-const run = promisify(execFile);
-
 /** Longer than the right to take writes holds without a renewal; ms. */
 const LONG = 5_000;
-
-async function connected(
-  database: ReplicatedDatabase,
-  id: string,
-  user = 'holdfast-migrator',
-): Promise<Connection> {
-  const connection = await createConnection(connectionOptions(database.url(id, user)));
-  connection.on('error', () => undefined);
-  return connection;
-}
+/** So many writes a standby has not applied: more than it may lack to be named. */
+const MUCH = 1_200;
 
 function others(database: ReplicatedDatabase, { primary }: Lease): string[] {
   return database.members.map(({ id }) => id).filter((id) => id !== primary);
@@ -55,42 +44,6 @@ async function end(database: ReplicatedDatabase, id: string): Promise<void> {
   await database.agents.get(id)?.ended;
 }
 
-/** A disk of its own for a member, which can be full while those of the others are not. */
-class SmallDisk implements AsyncDisposable {
-  readonly #folder: string;
-
-  constructor(folder: string) {
-    this.#folder = folder;
-  }
-
-  static async at(folder: string): Promise<SmallDisk> {
-    await mkdir(folder, { recursive: true });
-    await run('mount', ['-t', 'tmpfs', '-o', 'size=500m,mode=0700', 'tmpfs', folder]);
-    return new SmallDisk(folder);
-  }
-
-  async fill(): Promise<void> {
-    await using file = await open(join(this.#folder, 'something-else'), 'w');
-    for (let size = 1_048_576; size >= 512; size /= 2) {
-      const block = Buffer.alloc(size);
-      while (await file.write(block).then(({ bytesWritten }) => bytesWritten === size, isFull));
-    }
-  }
-
-  async free(): Promise<void> {
-    await rm(join(this.#folder, 'something-else'));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await run('umount', ['--lazy', this.#folder]);
-  }
-}
-
-function isFull(error: unknown): boolean {
-  if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
-  return false;
-}
-
 const onSmallDisk =
   (who: 'primary' | 'standby'): WorkUnderWrites =>
   async (database, writers) => {
@@ -100,6 +53,11 @@ const onSmallDisk =
     await fillDiskOf(id, who, { database, writers });
     database.start(id);
   };
+
+async function isBehind(database: ReplicatedDatabase, id: string, primary: string): Promise<boolean> {
+  const [own, all] = [await database.stateOf(id), await database.stateOf(primary)];
+  return sequenceOf(all?.gtid) - sequenceOf(own?.gtid) > MUCH;
+}
 
 async function fillDiskOf(
   id: string,
@@ -121,8 +79,16 @@ async function fillDiskOf(
     );
   } else await database.healthy();
   await writers.goOn();
+  const before = await database.healthy();
   await disk.fill();
-  await delay(LONG);
+  await until(
+    () => `${id} has given way: ${database.told()}`,
+    async () => {
+      const { primary, standby } = await database.lease();
+      if (who === 'primary') return primary !== id;
+      return before.standby?.id === id ? standby?.id !== id : isBehind(database, id, primary ?? '');
+    },
+  );
   await writers.goOn();
   await disk.free();
   await follows(database, id);
@@ -137,33 +103,18 @@ test('the primary ends while the standby has much to apply', () =>
     const lease = await database.healthy();
     const standby = await connected(database, lease.standby?.id ?? '');
     await standby.query('LOCK TABLES written READ');
-    await delay(LONG);
+    await until(
+      () => `the standby is far behind: ${database.told()}`,
+      () => isBehind(database, lease.standby?.id ?? '', lease.primary ?? ''),
+    );
     database.killServer(lease.primary ?? '');
-    await delay(LONG);
+    // Once a second; by the fifth time the former primary has been free to go on itself.
+    await until(
+      () => `the standby waits for what it has received: ${database.told()}`,
+      () => database.told().split('applies what it has received').length > 5,
+    );
     standby.destroy();
     await writers.goOn();
-  }));
-
-test('a replica has a transaction that nobody else has', () =>
-  keepsWrites(async (database) => {
-    const lease = await database.healthy();
-    const [id = ''] = others(database, lease);
-    await follows(database, id);
-    const replica = await connected(database, id, 'holdfast');
-    // A write at the wrong place, as a person makes it.
-    await replica.query('SET GLOBAL read_only = 0');
-    await replica.query('CREATE TABLE app.astray (id INT)');
-    replica.destroy();
-    await until(
-      () => `${id} has the data of the others again: ${database.told()}`,
-      async () => {
-        const again = await connected(database, id).catch(() => undefined);
-        const found = await again?.query("SHOW TABLES LIKE 'astray'").catch(() => undefined);
-        again?.destroy();
-        return found !== undefined && (found[0] as unknown[]).length === 0;
-      },
-    );
-    assert.ok(existsSync(join(database.folder, id, 'data.replaced')), 'what only it had is kept beside it');
   }));
 
 test('a copy of the data is broken off at either end', () =>
@@ -277,8 +228,7 @@ for (const who of ['the primary', 'everybody'] as const)
       const { epoch, primary } = await database.healthy();
       const ids = who === 'everybody' ? database.members.map(({ id }) => id) : [primary ?? ''];
       await database.reachLease(ids, false);
-      await delay(2 * LONG);
-      await writers.goOn();
+      await writers.goOnFor(2 * LONG);
       await database.reachLease(ids, true);
       await writers.goOn();
       assert.equal((await database.healthy()).epoch, epoch, 'that alone is no reason to change the primary');

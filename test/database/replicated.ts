@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { SeveralServers } from '../../src/app/several-servers.ts';
-import type { MemberSettings } from '../../src/database/agent/agent-settings.ts';
 import { connectionUrl } from '../../src/database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/galera/group-certificate.ts';
 import { FileLeaseStore } from '../../src/database/replication/file-lease-store.ts';
@@ -13,38 +12,11 @@ import type { Lease } from '../../src/database/replication/lease.ts';
 import type { MemberState } from '../../src/database/replication/member-parts.ts';
 import { isAlive, type ProcessIdentity } from '../../src/platform/process-identity.ts';
 import { keepLog } from '../support/kept-logs.ts';
-import { freePort } from '../support/free-port.ts';
+import { asKnownTo, placeMember, type Differences, type Placed } from './placed.ts';
 import { startVerb, until, type Verb } from './verb.ts';
-
-/** How the agents differ from the usual. */
-export interface Differences {
-  readonly env?: Readonly<Record<string, string>>;
-  /** The same, for one member. */
-  readonly envOf?: (id: string) => Readonly<Record<string, string>>;
-  /** A module that each loads first. */
-  readonly variant?: string;
-  /** At which port others reach a member's server, if not at its own. */
-  readonly reachedAt?: (port: number) => Promise<number>;
-  /** The same of its agent. */
-  readonly agentReachedAt?: (port: number) => Promise<number>;
-  /** They form a Galera cluster. */
-  readonly isGalera?: true;
-}
 
 const RESTART_AFTER = 500;
 const SERVICE = 'holdfast-service-app';
-
-interface Placed {
-  readonly id: string;
-  readonly host: string;
-  /** Of the server, and where others reach it. */
-  readonly port: number;
-  readonly reachedAt: number;
-  readonly agentPort: number;
-  readonly agentReachedAt: number;
-  readonly identity: string;
-  readonly group: MemberSettings['group'];
-}
 
 export class ReplicatedDatabase {
   readonly folder: string;
@@ -71,16 +43,7 @@ export class ReplicatedDatabase {
   static async create(count = 3, differences: Differences = {}): Promise<ReplicatedDatabase> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-replicated-'));
     const members: Placed[] = [];
-    for (let n = 1; n <= count; n += 1) {
-      const id = `db-${n}`;
-      const port = await freePort();
-      const reachedAt = (await differences.reachedAt?.(port)) ?? port;
-      const agentPort = await freePort();
-      const agentReachedAt = (await differences.agentReachedAt?.(agentPort)) ?? agentPort;
-      const place = { id, host: '127.0.0.1', port, reachedAt, agentPort, agentReachedAt };
-      const identity = join(folder, `${id}.identity`);
-      members.push({ ...place, identity, group: await groupPorts() });
-    }
+    for (let n = 1; n <= count; n += 1) members.push(await placeMember(n, folder, differences));
     const database = new ReplicatedDatabase(folder, members, differences);
     await database.#writeAccounts();
     await mkdir(join(folder, 'lease'));
@@ -100,6 +63,13 @@ export class ReplicatedDatabase {
       await (isReached ? symlink('lease', `${way}.new`) : writeFile(`${way}.new`, ''));
       await rename(`${way}.new`, way);
     }
+  }
+
+  /** A member's machine loses its network, and with it the lease; or gets both back. */
+  async plug(id: string, isPlugged: boolean): Promise<void> {
+    const { machines } = this.#differences;
+    if (machines === undefined) throw new Error('all members are on this machine');
+    await Promise.all([machines.plug(this.#member(id).number, isPlugged), this.reachLease([id], isPlugged)]);
   }
 
   async #writeAccounts(): Promise<void> {
@@ -122,7 +92,7 @@ export class ReplicatedDatabase {
    */
   start(id: string, { alone = false, accounts = join(this.folder, 'accounts') } = {}): void {
     const member = this.#member(id);
-    const { env, envOf, variant } = this.#differences;
+    const { env, envOf, variant, machines } = this.#differences;
     const settings = {
       ...env,
       ...envOf?.(id),
@@ -133,10 +103,10 @@ export class ReplicatedDatabase {
       HOLDFAST_FOLDER: join(this.folder, `${id}-run`),
       HOLDFAST_DATABASE_PORT: String(member.port),
       HOLDFAST_PROBE_PORT: String(member.agentPort),
-      HOLDFAST_HOST: '127.0.0.1',
+      ...(machines === undefined ? { HOLDFAST_HOST: member.host } : {}),
       ...(alone ? {} : this.#membership(id)),
     };
-    const agent = startVerb(['agent'], settings, variant);
+    const agent = startVerb(['agent'], settings, { variant, enter: machines?.enter(member.number) });
     this.agents.set(id, agent);
     this.#said.push(agent);
   }
@@ -145,13 +115,7 @@ export class ReplicatedDatabase {
     return {
       HOLDFAST_MEMBER: id,
       HOLDFAST_TOPOLOGY: this.topology,
-      HOLDFAST_MEMBERS: JSON.stringify(
-        this.members.map(({ reachedAt: port, agentReachedAt: agentPort, ...member }) => ({
-          ...member,
-          port,
-          agentPort,
-        })),
-      ),
+      HOLDFAST_MEMBERS: JSON.stringify(this.members.map((other) => asKnownTo(this.#member(id), other))),
       HOLDFAST_LEASE_FOLDER: this.#wayToLease(id),
     };
   }
@@ -221,19 +185,20 @@ export class ReplicatedDatabase {
   }
 
   async stateOf(id: string): Promise<MemberState | undefined> {
-    const { agentPort } = this.#member(id);
-    const response = await fetch(`http://127.0.0.1:${agentPort}/member`).catch(() => undefined);
+    const { host, agentPort } = this.#member(id);
+    const response = await fetch(`http://${host}:${agentPort}/member`).catch(() => undefined);
     return (await response?.json()) as MemberState | undefined;
   }
 
   url(id: string, user = SERVICE): string {
-    return this.urlAt(this.#member(id).port, user);
+    const { port, host } = this.#member(id);
+    return this.urlAt(port, user, host);
   }
 
   /** The same accounts by another way, such as a proxy. */
-  urlAt(port: number, user = SERVICE): string {
+  urlAt(port: number, user = SERVICE, host = '127.0.0.1'): string {
     const login = { user, password: `password of ${user}` };
-    return connectionUrl({ ...login, host: '127.0.0.1', port, database: 'app' });
+    return connectionUrl({ ...login, host, port, database: 'app' });
   }
 
   /** From now on agents that have ended are started again, as a kubelet does. */
@@ -275,8 +240,4 @@ export class ReplicatedDatabase {
     await Promise.all([...this.agents.values()].map((agent) => agent.ended));
     await rm(this.folder, { recursive: true, force: true });
   }
-}
-
-async function groupPorts(): Promise<MemberSettings['group']> {
-  return { groupPort: await freePort(), transferPort: await freePort() };
 }

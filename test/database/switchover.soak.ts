@@ -8,10 +8,12 @@ import { fileURLToPath } from 'node:url';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { asMigrator, begin } from './by-topology.ts';
 import { AddressClients, MONEY } from './clients/clients.ts';
 import { contradictionsOf } from './clients/history.ts';
 import { WriteAddress } from './clients/write-address.ts';
-import { ReplicatedDatabase, type Differences } from './replicated.ts';
+import type { Differences } from './placed.ts';
+import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 
 const TIMES = Number(process.env['HOLDFAST_SWITCHOVERS'] ?? 10);
@@ -46,13 +48,8 @@ async function handOver(database: ReplicatedDatabase): Promise<void> {
 /** Broken off at the first finding. */
 async function contradictions(t: TestContext, differences: Differences): Promise<string[]> {
   await using database = await ReplicatedDatabase.create(3, differences);
-  for (const { id } of database.members) database.start(id);
-  const { primary } = await database.healthy();
-  const migrator = await createConnection(
-    connectionOptions(database.url(primary ?? '', 'holdfast-migrator')),
-  );
-  await AddressClients.prepare(migrator);
-  migrator.destroy();
+  await begin(database);
+  await asMigrator(database, (migrator) => AddressClients.prepare(migrator));
   await using writes = await WriteAddress.open(database, { from: '127.0.0.2' });
   // It notices later than the other one.
   await using looks = await WriteAddress.open(database, { from: '127.0.0.3', interval: '1s' });

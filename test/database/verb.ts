@@ -19,14 +19,22 @@ const { PATH = '', TMPDIR = tmpdir(), NODE_COMPILE_CACHE = '' } = process.env;
 /** From its sources, so that a module that is loaded before can change it. */
 const sources = fileURLToPath(new URL('../../bin/holdfast.js', import.meta.url));
 
-/** Starts `holdfast ARGS`, which has no HOME. Disposing kills it if it still runs. @param variant a module that is loaded first */
+interface StartedHow {
+  /** A module that is loaded first. */
+  readonly variant?: string | undefined;
+  /** A command that becomes it, in another network. */
+  readonly enter?: readonly string[] | undefined;
+}
+
+/** Starts `holdfast ARGS`, which has no HOME. Disposing kills it if it still runs. */
 export function startVerb(
   args: readonly string[],
   env: Readonly<Record<string, string>>,
-  variant?: string,
+  { variant, enter = [] }: StartedHow = {},
 ): Verb {
   const started = variant === undefined ? [program] : ['--import', variant, sources];
-  const child = spawn(process.execPath, [...started, ...args], {
+  const [command = '', ...rest] = [...enter, process.execPath, ...started, ...args];
+  const child = spawn(command, rest, {
     stdio: ['ignore', 'pipe', 'pipe'],
     env: { PATH, TMPDIR, NODE_COMPILE_CACHE, ...env },
   });

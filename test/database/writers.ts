@@ -57,6 +57,13 @@ export class Writers implements AsyncDisposable {
     return performance.now() - since;
   }
 
+  /** Resolves when writes have been acknowledged over so many ms: for what must not happen within a time-out of the agents. */
+  async goOnFor(span: number): Promise<void> {
+    const since = performance.now();
+    while (performance.now() - since < span) await this.goOn();
+    await this.goOn();
+  }
+
   /** The longest time without an acknowledgement from now on, within `during` ms, and until they go on. */
   async longestPause(during: number): Promise<number> {
     const since = performance.now();

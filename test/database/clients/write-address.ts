@@ -31,7 +31,7 @@ export class WriteAddress implements AsyncDisposable {
     const network = new SlowNetwork({ latency: 0, from });
     const seen = members.map(async (member) => ({
       ...member,
-      agentPort: await network.reach(member.agentPort),
+      agentPort: member.host === HOST ? await network.reach(member.agentPort) : member.agentPort,
     }));
     const file = join(folder, `proxy-${from}.cfg`);
     await writeProxyFiles(file, { host: HOST, writePort, readPort, members: await Promise.all(seen) });

@@ -1,0 +1,73 @@
+/** What users notice of a Galera cluster is told for what it is, and it gets over each by itself. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { errorNumber } from '../../src/database/server-error.ts';
+import { endAgent } from './by-topology.ts';
+import { connected } from './connected.ts';
+import type { ReplicatedDatabase } from './replicated.ts';
+import { keepsWrites } from './under-writes.ts';
+import { until } from './verb.ts';
+
+const CLUSTER = { isGalera: true } as const;
+const DEADLOCK = 1213;
+
+async function isTold(database: ReplicatedDatabase, id: string, what: RegExp): Promise<boolean> {
+  return what.test((await database.stateOf(id))?.problem ?? '');
+}
+
+function told(database: ReplicatedDatabase, id: string, what: RegExp): Promise<void> {
+  return until(
+    () => `${id} tells of ${what.source}: ${database.told()}`,
+    () => isTold(database, id, what),
+  );
+}
+
+async function rolesOf(
+  database: ReplicatedDatabase,
+): Promise<[writer: string, standby: string, third: string]> {
+  await database.complete();
+  const { primary, standby } = await database.healthy();
+  const third = database.members.find(({ id }) => id !== primary && id !== standby?.id);
+  return [primary ?? '', standby?.id ?? '', third?.id ?? ''];
+}
+
+// So it is while a cluster is being made, on a machine that has no processor for one of them for a second.
+test('one of only two servers stands still: the other tells that it has lost the majority, and both go on together', () =>
+  keepsWrites(async (database, writers) => {
+    const [writer, standby, third] = await rolesOf(database);
+    await endAgent(database, third, 'SIGTERM');
+    await writers.goOn();
+    const frozen = database.serverOf(standby);
+    process.kill(frozen, 'SIGSTOP');
+    await told(database, writer, /lost the majority/).finally(() => process.kill(frozen, 'SIGCONT'));
+    await writers.goOn();
+    await until(
+      () => `${writer} tells of it no more: ${database.told()}`,
+      async () => !(await isTold(database, writer, /lost the majority/)),
+    );
+    database.start(third);
+  }, CLUSTER));
+
+test('a transaction that is undone for a write at another server is told, and so is a server that all writes wait for', () =>
+  keepsWrites(async (database) => {
+    const [writer, standby] = await rolesOf(database);
+    const [here, elsewhere] = [
+      await connected(database, writer),
+      await connected(database, standby, 'holdfast'),
+    ];
+    await here.query('CREATE TABLE contested (id INT PRIMARY KEY, n INT)');
+    await here.query('INSERT INTO contested VALUES (1, 0)');
+    await here.query('BEGIN');
+    await here.query('UPDATE contested SET n = 1');
+    await elsewhere.query('SET SESSION wsrep_sync_wait = 3');
+    await elsewhere.query('UPDATE contested SET n = 2');
+    await assert.rejects(here.query('COMMIT'), (error) => errorNumber(error) === DEADLOCK);
+    await told(database, writer, /1213/);
+
+    // Without a key the others search the whole table for each row.
+    await here.query('CREATE TABLE keyless AS SELECT seq AS n FROM seq_1_to_4000');
+    await here.query('DELETE FROM keyless ORDER BY n DESC');
+    await told(database, standby, /flow control/);
+    here.destroy();
+    elsewhere.destroy();
+  }, CLUSTER));

@@ -1,0 +1,103 @@
+/** Servers that run and can't do their part: a standby that applies nothing, and a primary that has no connection left. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Connection } from 'mysql2/promise';
+import { agentStateSchema, type AgentState } from '../../src/database/agent/agent-state.ts';
+import { errorNumber } from '../../src/database/server-error.ts';
+import { endAgent } from './by-topology.ts';
+import { connected } from './connected.ts';
+import type { ReplicatedDatabase } from './replicated.ts';
+import { keepsWrites } from './under-writes.ts';
+import { until } from './verb.ts';
+
+const TOO_MANY_CONNECTIONS = 1040;
+/** Fewer than a server has, so that they are soon taken. */
+const CONNECTIONS = 40;
+/** Longer than the right to take writes holds without a renewal; ms. */
+const LONG = 3_000;
+
+const STOPS = {
+  'is stopped': ['STOP SLAVE SQL_THREAD'],
+  fails: ['SET SESSION sql_log_bin = 0', 'DROP TABLE app.written'],
+};
+
+for (const [how, statements] of Object.entries(STOPS))
+  test(`a standby whose SQL thread ${how} resigns, and the primary can end after that`, () =>
+    keepsWrites(async (database, writers) => {
+      await database.complete();
+      const id = (await database.healthy()).standby?.id ?? assert.fail();
+      const standby = await connected(database, id, 'holdfast');
+      for (const sql of statements) await standby.query(sql);
+      standby.destroy();
+      await until(
+        () => `${id} resigns: ${database.told()}`,
+        () => database.agents.get(id)?.output().includes("can't be the standby") === true,
+      );
+      await writers.goOn();
+      await database.complete();
+      const { primary, epoch } = await database.healthy();
+      database.killServer(primary ?? '');
+      await database.changed(epoch);
+    }));
+
+/** Takes every connection that a service can get, also each that becomes free, until it is disposed of. */
+function takeAll(database: ReplicatedDatabase, id: string): AsyncDisposable & { readonly refused: number } {
+  const held: Connection[] = [];
+  const over = new AbortController();
+  let refused = 0;
+  const take = (): Promise<boolean> =>
+    connected(database, id, 'holdfast-service-app').then(
+      (connection) => held.push(connection) === 0,
+      (error: unknown) => {
+        if (errorNumber(error) === TOO_MANY_CONNECTIONS) refused += 1;
+        return true;
+      },
+    );
+  const taking = (async (): Promise<void> => {
+    while (!over.signal.aborted) if (await take()) await database.stateOf(id);
+  })();
+  return {
+    get refused() {
+      return refused;
+    },
+    async [Symbol.asyncDispose]() {
+      over.abort();
+      await taking;
+      for (const connection of held) connection.destroy();
+    },
+  };
+}
+
+async function agentState(database: ReplicatedDatabase, id: string): Promise<AgentState> {
+  const { agentPort } = database.members.find((member) => member.id === id) ?? assert.fail();
+  return agentStateSchema.parse(await (await fetch(`http://127.0.0.1:${agentPort}/state`)).json());
+}
+
+test('a primary whose connections are all taken stays ready, gets another standby, and hands over', () =>
+  keepsWrites(async (database, writers) => {
+    await database.complete();
+    const { primary, standby, epoch } = await database.healthy();
+    const [id, former] = [primary ?? '', standby?.id ?? ''];
+    const admin = await connected(database, id, 'holdfast');
+    await admin.query('SET GLOBAL max_connections = ?', [CONNECTIONS]);
+    await admin.end();
+    await using services = takeAll(database, id);
+    await until(
+      () => `services are refused: ${database.told()}`,
+      () => services.refused > 10,
+    );
+    await endAgent(database, former, 'SIGKILL');
+    await until(
+      () => `another server is the standby: ${database.told()}`,
+      async () => ![undefined, former].includes((await database.lease()).standby?.id),
+    );
+    await writers.goOnFor(LONG);
+    const lease = await database.healthy();
+    assert.equal(lease.epoch, epoch, database.told());
+    assert.equal((await agentState(database, id)).state, 'ready');
+    await database.want(lease.standby?.id ?? '');
+    await database.changed(epoch);
+    assert.match(database.told(), /hands over/);
+    await services[Symbol.asyncDispose]();
+    database.start(former);
+  }));

@@ -1,0 +1,63 @@
+/**
+ * Each member on a machine of its own, with a real network between them that is cut: nothing is refused or closed, packets just do not
+ * arrive. Writes go on, and nobody sees anything that one server alone could not have shown.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Machines } from './machines.ts';
+import { SlowNetwork } from './slow-network.ts';
+import { keepsWrites } from './under-writes.ts';
+import { until } from './verb.ts';
+
+for (const [topology, differences] of [
+  ['replication', {}],
+  ['galera', { isGalera: true }],
+] as const)
+  test(`with ${topology} the primary is cut off from everything, the next from the other servers only, and then the standby`, async (t) => {
+    await using machines = await Machines.create(3);
+    await keepsWrites(
+      async (database, writers) => {
+        const apart = async (id: string, isJoined: boolean): Promise<void> => {
+          const { number } = database.members.find((member) => member.id === id) ?? assert.fail();
+          await Promise.all([machines.join(number, isJoined), database.reachLease([id], isJoined)]);
+        };
+        for (const connect of [(id: string, is: boolean): Promise<void> => database.plug(id, is), apart]) {
+          await database.complete();
+          const { primary, epoch } = await database.healthy();
+          await connect(primary ?? '', false);
+          t.diagnostic(`writes went on after ${Math.round(await writers.goOn())} ms`);
+          assert.notEqual((await database.changed(epoch)).primary, primary);
+          await connect(primary ?? '', true);
+        }
+        await database.complete();
+        const id = (await database.healthy()).standby?.id ?? '';
+        await database.plug(id, false);
+        await until(
+          () => `another server is the standby: ${database.told()}`,
+          async () => ![undefined, id].includes((await database.lease()).standby?.id),
+        );
+        await writers.goOn();
+        await database.plug(id, true);
+      },
+      { ...differences, machines },
+    );
+  });
+
+test('with 40 ms between the servers and between their agents the primary ends, and the next one hands over', async () => {
+  using network = new SlowNetwork();
+  const slowly = (port: number): Promise<number> => network.reach(port);
+  await keepsWrites(
+    async (database, writers) => {
+      await database.complete();
+      const first = await database.healthy();
+      database.killServer(first.primary ?? '');
+      await database.changed(first.epoch);
+      await writers.goOn();
+      await database.complete();
+      const second = await database.healthy();
+      await database.want(second.standby?.id ?? '');
+      await database.changed(second.epoch);
+    },
+    { reachedAt: slowly, agentReachedAt: slowly },
+  );
+});
