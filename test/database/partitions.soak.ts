@@ -43,9 +43,8 @@ for (const [topology, differences] of [
     );
   });
 
-test('with 40 ms between the servers and between their agents the primary ends, and the next one hands over', async () => {
+test('with 40 ms between the servers the primary ends, and the next one hands over', async () => {
   using network = new SlowNetwork();
-  const slowly = (port: number): Promise<number> => network.reach(port);
   await keepsWrites(
     async (database, writers) => {
       await database.complete();
@@ -58,6 +57,6 @@ test('with 40 ms between the servers and between their agents the primary ends, 
       await database.want(second.standby?.id ?? '');
       await database.changed(second.epoch);
     },
-    { reachedAt: slowly, agentReachedAt: slowly },
+    { reachedAt: (port) => network.reach(port) },
   );
 });

@@ -79,7 +79,12 @@ export async function receiveCopy<T>(
     const stream = await requestCopy(member, signal);
     const { child, done } = startTool(['mbstream', '-x', '-C', unfinished], place, signal);
     if (child.stdin === null) throw new OperationError('mbstream has no input');
-    await Promise.all([pipeline(stream, child.stdin), done]);
+    await Promise.all([pipeline(stream, child.stdin), done]).catch(async (error: unknown) => {
+      // Otherwise it would still write into the folder while that is removed.
+      child.kill('SIGKILL');
+      await done.catch(() => undefined);
+      throw error;
+    });
     await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], place, signal).done;
     const seen = await look(unfinished);
     await keepReplaced(data);
