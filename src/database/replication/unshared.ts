@@ -28,15 +28,24 @@ export async function* transactionsIn(
   let offset = 0;
   let last: LoggedTransaction | undefined;
   for await (const line of lines) {
-    offset = Number(/^# at (\d+)$/.exec(line)?.[1] ?? offset);
-    const [, event = ''] = /^#\d{6} [^\t]* end_log_pos [^\t]*\t(.*)/.exec(line) ?? [];
-    const [, gtid] = /^GTID (\d+-\d+-\d+)/.exec(event) ?? [];
+    const { at, gtid, isHeartbeat } = partsOf(line);
+    if (at !== undefined) offset = Number(at);
     if (gtid !== undefined) {
       if (last !== undefined) yield last;
       last = { gtid, offset, isHeartbeat: false };
-    } else if (last !== undefined && event.startsWith(HEARTBEAT)) last = { ...last, isHeartbeat: true };
+    } else if (last !== undefined && isHeartbeat) last = { ...last, isHeartbeat };
   }
   if (last !== undefined) yield last;
+}
+
+/** Each event has a line with its offset, and then one with its kind. */
+function partsOf(line: string): { at: string | undefined; gtid: string | undefined; isHeartbeat: boolean } {
+  const [, event = ''] = /^#\d{6} [^\t]* end_log_pos [^\t]*\t(.*)/.exec(line) ?? [];
+  return {
+    at: /^# at (\d+)$/.exec(line)?.[1],
+    gtid: /^GTID (\d+-\d+-\d+)/.exec(event)?.[1],
+    isHeartbeat: event.startsWith(HEARTBEAT),
+  };
 }
 
 /**
