@@ -112,7 +112,7 @@ export class GaleraMember implements Tending {
     if (!status.isPart) await this.#writer.lose(lease);
     if (!status.isConnected) return this.#entry.findOthers(lease, running, status);
     this.#entry.arrive();
-    if (status.isPart) await this.#writer.tend(lease, running, status);
+    if (status.isPart) await this.#writer.tend(lease, running, status, () => this.#look(lease, running));
   }
 
   async #look(lease: Lease, running: Running, hasCaughtUp = false): Promise<GroupStatus> {

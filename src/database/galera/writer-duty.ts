@@ -60,7 +60,13 @@ export class WriterDuty {
     this.isOpen = await this.#isOnlyOne(lease);
   }
 
-  async tend(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
+  /** @param look asks the server anew how it is */
+  async tend(
+    lease: Lease,
+    running: Running,
+    status: GroupStatus,
+    look: () => Promise<unknown>,
+  ): Promise<void> {
     const { self, log } = this.#parts;
     if (lease.primary !== self.id) {
       if (this.isReached) await this.#giveWay(running);
@@ -68,6 +74,9 @@ export class WriterDuty {
     } else if (this.isOpen) {
       if (!(await this.#handOver(lease, running))) await this.#note(lease, running, status);
     } else if (status.isSynced && (await this.#isOnlyOne(lease))) {
+      await running.session.run(CATCH_UP);
+      // That lasts until the last writer is left out. A look from before would run out under the first clients, and cut them off.
+      await look();
       await this.#open(lease, running, status);
       log('takes writes');
     }
@@ -131,10 +140,10 @@ export class WriterDuty {
     return keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
 
-  /** Waits until it has everything that was written anywhere. */
+  /** Of a server that has everything that was written anywhere. */
   async #open(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
     const { keeper } = this.#parts;
-    await session.run(CATCH_UP, 'SET GLOBAL read_only = 0');
+    await session.run('SET GLOBAL read_only = 0');
     this.isOpen = true;
     this.isReached = true;
     this.#notedAt = 0;
