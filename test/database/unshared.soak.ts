@@ -106,8 +106,8 @@ test('a waiting commit that KILL QUERY lets through frees no other write, and is
   assert.deepEqual(await rowsOf(next, 'SELECT id FROM written'), []);
   next.destroy();
   database.start(id);
-  assert.match(
-    await readFile(await reported(database, id), 'utf8'),
-    /INSERT INTO `app`.`written`[^]*@1=4711/,
-  );
+  const text = await readFile(await reported(database, id), 'utf8');
+  assert.match(text, /INSERT INTO `app`.`written`[^]*@1=4711/);
+  const writes = text.split('### INSERT INTO `app`').length - 1;
+  assert.match(text, new RegExp(`had not: ${writes},`), 'heartbeats do not count');
 });
