@@ -4,11 +4,13 @@
  * controller, has an epoch that only grows, and every router works by the same one. A table is never
  * changed in place.
  */
+import { endianness } from 'node:os';
 import { z } from 'zod';
 import { defined } from '../app/defined.ts';
 import { OperationError } from '../app/failure.ts';
 import type { TableKind } from '../app/model.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
+import { eachCommonStretch, eachStretch, lengthOf, slotsOf, type Stretch } from './stretch.ts';
 
 /** Value of a slot that nobody owns. */
 export const NOBODY = 0xffff;
@@ -43,8 +45,9 @@ const encodedTable = z.strictObject({
   epoch: z.int().min(1),
   owners: z.array(z.string().min(1)).max(NOBODY),
   weights: z.array(z.int().min(1)).optional(),
-  slots: z.base64(),
+  slots: z.string(),
 });
+const base64 = z.object({ slots: z.base64() });
 
 /** The instance that owns a key; undefined when nobody does. */
 export function ownerOf(table: OwnerTable, key: string): string | undefined {
@@ -58,66 +61,53 @@ export function ownerOfSlot(table: OwnerTable, slot: number): string | undefined
 
 /** How many slots each owner has, in the order of `owners`. */
 export function slotCounts(table: Pick<OwnerTable, 'owners' | 'slots'>): number[] {
-  const counts = new Uint32Array(table.owners.length);
-  countPlaces(counts, table.slots);
-  return Array.from(counts);
-}
-
-/** As all loops over all slots, a function of its own: V8 makes it as fast as it can be. */
-function countPlaces(counts: Uint32Array, places: Uint16Array): void {
-  for (let from = 0, to = 0; from < places.length; from = to) {
-    const place = places[from] ?? NOBODY;
-    while (to < places.length && places[to] === place) to += 1;
+  const counts = table.owners.map(() => 0);
+  eachStretch(table.slots, (place, from, to) => {
     if (place < counts.length) counts[place] = (counts[place] ?? 0) + to - from;
-  }
+  });
+  return counts;
 }
 
 /** The slots that have another owner in `after` than in `before`; no table means that nobody owned any. */
 export function changedSlots(before: OwnerTable | undefined, after: OwnerTable): number[] {
-  if (before === undefined) return differences(new Uint16Array(SLOTS).fill(NOBODY), after.slots, UNMOVED);
-  const isSame = before.owners.every((owner, place) => after.owners[place] === owner);
-  return differences(before.slots, after.slots, isSame ? UNMOVED : placesIn(before.owners, after.owners));
+  return slotsOf(changedStretches(before, after));
 }
 
-/** By place in a table, the same place in the next one. */
-const UNMOVED = Uint16Array.from({ length: NOBODY + 1 }, (_, place) => place);
 /** The place of nobody and of no instance. */
 const GONE = NOBODY - 1;
 
-function placesIn(before: readonly string[], after: readonly string[]): Uint16Array {
-  const places = new Uint16Array(NOBODY + 1).fill(NOBODY);
-  const numbers = new Map(after.map((owner, place) => [owner, place]));
-  before.forEach((owner, place) => (places[place] = numbers.get(owner) ?? GONE));
-  return places;
-}
-
-function differences(before: Uint16Array, after: Uint16Array, places: Uint16Array): number[] {
-  const found: number[] = [];
-  for (let slot = 0; slot < after.length; slot += 1)
-    if (places[before[slot] ?? 0] !== after[slot]) found.push(slot);
+/** As `changedSlots`. All slots of a stretch had the same owner. */
+export function changedStretches(before: OwnerTable | undefined, after: OwnerTable): Stretch[] {
+  const { owners, slots } = before ?? { owners: [], slots: new Uint16Array(SLOTS).fill(NOBODY) };
+  const numbers = new Map(after.owners.map((owner, place) => [owner, place]));
+  const places = owners.map((owner) => numbers.get(owner) ?? GONE);
+  const found: Stretch[] = [];
+  eachCommonStretch(slots, after.slots, (was, is, from, to) => {
+    if ((places[was] ?? NOBODY) !== is) found.push({ from, to });
+  });
   return found;
 }
 
 /** How many slots have another owner in `after` than in `before`; no table means that nobody owned any. */
 export function movedSlots(before: OwnerTable | undefined, after: OwnerTable): number {
-  return changedSlots(before, after).length;
+  return lengthOf(changedStretches(before, after));
 }
 
 export function encodeTable(table: OwnerTable): EncodedTable {
-  const bytes = new DataView(new ArrayBuffer(SLOTS * 2));
-  writeOwners(bytes, table.slots);
+  const { buffer, byteOffset, byteLength } = table.slots;
   return {
     service: table.service,
     ...defined({ kind: table.kind }),
     epoch: table.epoch,
     owners: [...table.owners],
     ...defined({ weights: table.weights }),
-    slots: Buffer.from(bytes.buffer).toString('base64'),
+    slots: littleEndian(Buffer.from(buffer, byteOffset, byteLength)).toString('base64'),
   };
 }
 
-function writeOwners(bytes: DataView, slots: Uint16Array): void {
-  for (let slot = 0; slot < slots.length; slot += 1) bytes.setUint16(slot * 2, slots[slot] ?? 0, true);
+/** From numbers as this machine has them to numbers as they are stored, and back. */
+function littleEndian(bytes: Buffer): Buffer {
+  return endianness() === 'LE' ? bytes : Buffer.from(bytes).swap16();
 }
 
 /** @throws OperationError when `value` is not a table in the form of `EncodedTable`. */
@@ -125,32 +115,28 @@ export function decodeTable(value: unknown): OwnerTable {
   const parsed = encodedTable.safeParse(value);
   if (!parsed.success) throw damaged(z.prettifyError(parsed.error), parsed.error);
   const { service, kind, epoch, owners, weights } = parsed.data;
-  const bytes = Buffer.from(parsed.data.slots, 'base64');
+  const bytes = bytesOf(parsed.data.slots);
   if (bytes.length !== SLOTS * 2) {
     throw damaged(`${bytes.length} bytes of slots instead of ${SLOTS * 2}`);
   }
   if (new Set(owners).size !== owners.length) throw damaged('an owner is listed twice');
   if (weights !== undefined && weights.length !== owners.length)
     throw damaged(`${weights.length} weights of ${owners.length} owners`);
-  const slots = readOwners(new DataView(bytes.buffer, bytes.byteOffset, bytes.length));
-  const stray = firstStray(slots, owners.length);
-  if (stray !== -1) throw damaged(`slot ${stray} belongs to an owner that is not listed`);
+  const slots = new Uint16Array(SLOTS);
+  littleEndian(bytes).copy(new Uint8Array(slots.buffer));
+  eachStretch(slots, (owner, from) => {
+    if (owner >= owners.length && owner !== NOBODY)
+      throw damaged(`slot ${from} belongs to an owner that is not listed`);
+  });
   return { service, epoch, owners, slots, ...defined({ kind, weights }) };
 }
 
-function readOwners(bytes: DataView): Uint16Array {
-  const slots = new Uint16Array(SLOTS);
-  for (let slot = 0; slot < SLOTS; slot += 1) slots[slot] = bytes.getUint16(slot * 2, true);
-  return slots;
-}
-
-/** The first slot of somebody beyond the owners; -1 when there is none. */
-function firstStray(slots: Uint16Array, owners: number): number {
-  for (let slot = 0; slot < slots.length; slot += 1) {
-    const owner = slots[slot] ?? NOBODY;
-    if (owner >= owners && owner !== NOBODY) return slot;
-  }
-  return -1;
+/** What encodes to the same text is base64; to look at each character takes ten times as long. */
+function bytesOf(slots: string): Buffer {
+  const bytes = Buffer.from(slots, 'base64');
+  const error = bytes.toString('base64') === slots ? undefined : base64.safeParse({ slots }).error;
+  if (error !== undefined) throw damaged(z.prettifyError(error), error);
+  return bytes;
 }
 
 function damaged(what: string, cause?: unknown): OperationError {

@@ -4,8 +4,9 @@
  */
 import { deflateSync, inflateSync } from 'node:zlib';
 import { isCopied } from './hand-over/copied-table.ts';
-import { changedSlots, NOBODY, type OwnerTable } from './owner-table.ts';
+import { changedStretches, NOBODY, type OwnerTable } from './owner-table.ts';
 import { SLOTS } from '../protocol/slot.ts';
+import { eachCommonStretch, type Stretch } from './stretch.ts';
 
 export interface SlotMoves {
   /** Former owners; null is nobody. */
@@ -34,7 +35,7 @@ export interface Flow {
 
 /** Undefined when nothing has changed for any slot. @param before undefined where nobody owned any */
 export function movesBetween(before: OwnerTable | undefined, after: OwnerTable): SlotMoves | undefined {
-  const changed = changedSlots(before, after);
+  const changed = changedStretches(before, after);
   if (before === undefined)
     return changed.length === 0
       ? undefined
@@ -49,9 +50,9 @@ export function movesBetween(before: OwnerTable | undefined, after: OwnerTable):
   return { owners: [...owners, null, ...(lost.length === 0 ? [] : owners)], lostFrom, slots };
 }
 
-function marked(changed: readonly number[], mark: (slot: number) => number): Uint16Array {
+function marked(changed: readonly Stretch[], mark: (slot: number) => number): Uint16Array {
   const slots = new Uint16Array(SLOTS);
-  for (const slot of changed) slots[slot] = mark(slot);
+  for (const { from, to } of changed) slots.fill(mark(from), from, to);
   return slots;
 }
 
@@ -89,34 +90,22 @@ export function joined(earlier: SlotMoves, later: SlotMoves): SlotMoves | undefi
   const indexes = ({ owners: own }: SlotMoves): number[] => [0, ...own.map((one) => owners.indexOf(one) + 1)];
   const [earlierIndexes, laterIndexes] = [indexes(earlier), indexes(later)];
   const slots = new Uint16Array(SLOTS);
-  for (let slot = 0; slot < SLOTS; slot += 1) {
-    const first = earlierIndexes[earlier.slots[slot] ?? 0] ?? 0;
-    const second = laterIndexes[later.slots[slot] ?? 0] ?? 0;
-    if (first !== 0 && second !== 0) return undefined;
-    slots[slot] = first + second;
-  }
-  return { owners, lostFrom: owners.length, slots };
+  let hasMovedTwice = false;
+  eachCommonStretch(earlier.slots, later.slots, (ofEarlier, ofLater, from, to) => {
+    const [first, second] = [earlierIndexes[ofEarlier] ?? 0, laterIndexes[ofLater] ?? 0];
+    hasMovedTwice ||= first !== 0 && second !== 0;
+    slots.fill(first + second, from, to);
+  });
+  return hasMovedTwice ? undefined : { owners, lostFrom: owners.length, slots };
 }
 
 /** How many slots went from whom to whom, the largest numbers first. @param after the table that the moves led to */
 export function flowsOf({ owners, lostFrom, slots }: SlotMoves, after: OwnerTable): Flow[] {
   const counts = new Map<number, number>();
-  let last = -1;
-  let run = 0;
-  const count = (): void => void counts.set(last, (counts.get(last) ?? 0) + run);
-  // Users wait for this: mostly a slot goes the way of the one before it.
-  for (let slot = 0; slot < SLOTS; slot += 1) {
-    const from = slots[slot] ?? 0;
-    if (from === 0) continue;
-    const flow = (from - 1) * (NOBODY + 1) + (after.slots[slot] ?? NOBODY);
-    if (flow !== last) {
-      if (run > 0) count();
-      last = flow;
-      run = 0;
-    }
-    run += 1;
-  }
-  if (run > 0) count();
+  eachCommonStretch(slots, after.slots, (former, owner, from, to) => {
+    const flow = (former - 1) * (NOBODY + 1) + owner;
+    if (former !== 0) counts.set(flow, (counts.get(flow) ?? 0) + to - from);
+  });
   const flows = [...counts].map(([flow, count]) => {
     const from = Math.floor(flow / (NOBODY + 1));
     return {

@@ -78,6 +78,7 @@ export class SessionWatch {
   async listen(instances: readonly Listened[]): Promise<ReadonlyMap<string, Heard>> {
     this.#forgetOthers(instances);
     const passed = this.#listenOn();
+    if (instances.length === 0) return new Map();
     const asked = instances.map((instance) => {
       const ear = this.#earOf(instance);
       excuse(ear, instance.starved ?? 0, passed);

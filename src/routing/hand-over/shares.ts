@@ -3,7 +3,7 @@
  * has its exact share in the end, rounded up or down, and no slot moves that need not. All by places in a draft.
  */
 import { SLOTS } from '../../protocol/slot.ts';
-import { dealOut, shortestStretches } from '../tables/stretches.ts';
+import { dealOut, shortestStretches, stretchesOf } from '../tables/stretches.ts';
 import type { Draft } from './following-table.ts';
 
 /** By place, how many slots it should own; 0 for whoever is not among those able. */
@@ -32,7 +32,7 @@ export function fill(owners: Uint16Array, able: readonly number[], empty: readon
       left -= 1;
     }
   }
-  dealOut(owners, empty, room);
+  dealOut(owners, stretchesOf(empty), room);
 }
 
 export interface Choice {

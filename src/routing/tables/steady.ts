@@ -9,8 +9,9 @@
  */
 import { NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
+import { eachStretch, type Stretch } from '../stretch.ts';
 import { following, inOrder, type Member } from './member.ts';
-import { dealOut, shortestStretches } from './stretches.ts';
+import { dealOut, shortest } from './stretches.ts';
 
 /** A `MakeTable`: the only one to which `previous` matters. */
 export function steadyTable(
@@ -34,10 +35,8 @@ function keptSlots(previous: OwnerTable | undefined, owners: readonly string[]):
   const slots = new Uint16Array(SLOTS).fill(NOBODY);
   if (previous === undefined) return slots;
   const place = new Map(owners.map((owner, index) => [owner, index]));
-  const translated = new Uint16Array(NOBODY + 1).fill(NOBODY);
-  previous.owners.forEach((owner, index) => (translated[index] = place.get(owner) ?? NOBODY));
-  for (let slot = 0; slot < SLOTS; slot += 1)
-    slots[slot] = translated[previous.slots[slot] ?? NOBODY] ?? NOBODY;
+  const translated = previous.owners.map((owner) => place.get(owner) ?? NOBODY);
+  eachStretch(previous.slots, (owner, from, to) => slots.fill(translated[owner] ?? NOBODY, from, to));
   return slots;
 }
 
@@ -65,17 +64,17 @@ function sharesOf(members: readonly Member[], counts: readonly number[]): Uint32
 function release(slots: Uint16Array, counts: readonly number[], shares: Uint32Array): void {
   const surplus = Array.from(counts, (count, owner) => count - (shares[owner] ?? 0));
   if (surplus.every((count) => count <= 0)) return;
-  const held = surplus.map((): number[] => []);
-  slots.forEach((owner, slot) => {
-    if ((surplus[owner] ?? 0) > 0) held[owner]?.push(slot);
-  });
+  const held = surplus.map((): Stretch[] => []);
+  eachStretch(slots, (owner, from, to) => held[owner]?.push({ from, to }));
   surplus.forEach((count, owner) => {
-    for (const slot of shortestStretches(held[owner] ?? [], count)) slots[slot] = NOBODY;
+    for (const { from, to } of shortest(held[owner] ?? [], count)) slots.fill(NOBODY, from, to);
   });
 }
 
-function freeSlots(slots: Uint16Array): number[] {
-  const free: number[] = [];
-  for (let slot = 0; slot < slots.length; slot += 1) if (slots[slot] === NOBODY) free.push(slot);
+function freeSlots(slots: Uint16Array): Stretch[] {
+  const free: Stretch[] = [];
+  eachStretch(slots, (owner, from, to) => {
+    if (owner === NOBODY) free.push({ from, to });
+  });
   return free;
 }

@@ -4,30 +4,31 @@
  * what it costs in a map of all slots. Users notice nothing: a hash says to which slot they belong.
  */
 import { NOBODY } from '../owner-table.ts';
+import { slotsOf, type Stretch } from '../stretch.ts';
 
 /**
  * So many of these slots (ascending): the shortest stretches, so that few are left, and of the last of them its end.
  * All, if there are no more.
  */
 export function shortestStretches(slots: readonly number[], count: number): number[] {
-  if (count >= slots.length) return [...slots];
-  const taken: number[] = [];
-  for (const { from, to } of stretchesOf(slots).toSorted((a, b) => a.to - a.from - (b.to - b.from))) {
-    const rest = count - taken.length;
+  return count >= slots.length ? [...slots] : slotsOf(shortest(stretchesOf(slots), count));
+}
+
+/** As `shortestStretches`, of whole stretches. */
+export function shortest(stretches: readonly Stretch[], count: number): Stretch[] {
+  const taken: Stretch[] = [];
+  let rest = count;
+  for (const { from, to } of stretches.toSorted((a, b) => a.to - a.from - (b.to - b.from))) {
     if (rest <= 0) break;
-    for (let slot = Math.max(from, to - rest); slot < to; slot += 1) taken.push(slot);
+    taken.push({ from: Math.max(from, to - rest), to });
+    rest -= to - from;
   }
   return taken;
 }
 
-/** From one slot up to another, which is not part of it. */
-interface Stretch {
-  readonly from: number;
-  to: number;
-}
-
-function stretchesOf(slots: readonly number[]): Stretch[] {
-  const found: Stretch[] = [];
+/** @param slots ascending */
+export function stretchesOf(slots: readonly number[]): Stretch[] {
+  const found: { readonly from: number; to: number }[] = [];
   for (const slot of slots) {
     const last = found.at(-1);
     if (last?.to === slot) last.to += 1;
@@ -41,14 +42,18 @@ function stretchesOf(slots: readonly number[]): Stretch[] {
  * has any.
  * @param room by owner how many slots it may be given; is used up
  */
-export function dealOut(slots: Uint16Array, free: readonly number[], room: Uint32Array): void {
+export function dealOut(slots: Uint16Array, free: readonly Stretch[], room: Uint32Array): void {
   let next = 0;
-  for (const slot of free) {
-    while (room[next] === 0) next += 1;
-    const neighbour = slots[slot - 1] ?? NOBODY;
-    const owner = (room[neighbour] ?? 0) > 0 ? neighbour : next;
-    if (owner >= room.length) return;
-    slots[slot] = owner;
-    room[owner] = (room[owner] ?? 0) - 1;
-  }
+  for (const { from, to } of free)
+    for (let slot = from; slot < to;) {
+      while (room[next] === 0) next += 1;
+      const neighbour = slots[slot - 1] ?? NOBODY;
+      const owner = (room[neighbour] ?? 0) > 0 ? neighbour : next;
+      const left = room[owner];
+      if (left === undefined) return;
+      const given = Math.min(left, to - slot);
+      slots.fill(owner, slot, slot + given);
+      room[owner] = left - given;
+      slot += given;
+    }
 }
