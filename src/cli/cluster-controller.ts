@@ -23,6 +23,7 @@ import { EndingNamespaces } from '../platform/kubernetes/ending-namespaces.ts';
 import type { Images } from '../platform/kubernetes/objects/pod-parts.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { PerApp } from '../platform/kubernetes/per-app.ts';
+import { RoundCache } from '../platform/kubernetes/round-cache.ts';
 import { LoadLooks } from '../scaling/load-looks.ts';
 import { routerStates, type AskRouters } from '../platform/kubernetes/router-states.ts';
 import { lookAfter, type RoundSurroundings } from './cluster-round.ts';
@@ -35,7 +36,10 @@ const CONCURRENCY = 4;
 const HEALTH_PORT = '8081';
 const LEASE = 'holdfast-controller';
 
-interface Surroundings extends Omit<RoundSurroundings, 'sessions' | 'loadLooks' | 'scaling' | 'parts'> {
+interface Surroundings extends Omit<
+  RoundSurroundings,
+  'sessions' | 'loadLooks' | 'computed' | 'scaling' | 'parts'
+> {
   readonly cache: ClusterCache;
   readonly images: Images;
   readonly ipv6: boolean;
@@ -120,12 +124,15 @@ async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boo
   sessions.start(signal);
   const databaseTurns = new DatabaseTurns((key) => queue.add(key));
   const loadLooks = new PerApp(() => new LoadLooks());
+  const computed = new PerApp(() => new RoundCache());
   const shared = {
     ...around,
     sessions,
     loadLooks,
+    computed,
     scaling: new PerApp(() => new LoadScaling()),
-    parts: (object: AppObject) => roundParts({ ...around, sessions, databaseTurns, loadLooks }, object),
+    parts: (object: AppObject) =>
+      roundParts({ ...around, sessions, databaseTurns, loadLooks, computed }, object),
   };
   const forget = cache.onChange((key) => queue.add(key));
   try {

@@ -14,6 +14,7 @@ import { takeRelease } from '../platform/kubernetes/helm-release.ts';
 import type { ClusterPrepared } from '../platform/kubernetes/objects/prepared.ts';
 import type { AppObject, Condition } from '../platform/kubernetes/observe/kinds.ts';
 import type { PerApp } from '../platform/kubernetes/per-app.ts';
+import type { RoundCache } from '../platform/kubernetes/round-cache.ts';
 import type { LoadLooks } from '../scaling/load-looks.ts';
 import { reportStatus } from '../platform/kubernetes/report-status.ts';
 
@@ -41,6 +42,7 @@ export interface RoundSurroundings {
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
   readonly loadLooks: PerApp<LoadLooks>;
+  readonly computed: PerApp<RoundCache>;
   readonly scaling: PerApp<LoadScaling>;
   /** Who writes Events. */
   readonly identity: string;
@@ -61,10 +63,10 @@ export async function lookAfter(
   around: RoundSurroundings,
   mayAct: () => boolean,
 ): Promise<Looked | undefined> {
-  const { cache, confirmed, sessions, loadLooks, scaling, log } = around;
+  const { cache, confirmed, sessions, loadLooks, computed, scaling, log } = around;
   const object = cache.app(key);
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
-    for (const kept of [confirmed, sessions, loadLooks, scaling]) kept.forget(key);
+    for (const kept of [confirmed, sessions, loadLooks, computed, scaling]) kept.forget(key);
     return undefined;
   }
   // The change that this makes has a round of its own.

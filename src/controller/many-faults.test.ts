@@ -3,46 +3,42 @@
  * says how many faults there are, HOLDFAST_SEED with which story they begin. A failure names its seed.
  */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
-import * as fc from 'fast-check';
-import { disturb, disturbance } from '../../test/simulation/disturbance.ts';
-import { Simulation, type Release } from '../../test/simulation/simulation.ts';
+import { Worker } from 'node:worker_threads';
+import type { SimulationOptions } from '../../test/simulation/simulation.ts';
+import { COMPUTES_ANEW, tell, told, type Stories, type Told } from '../../test/simulation/stories.ts';
+import { inSoak } from '../../test/support/soak.ts';
 
-const FAULTS = Number(process.env['HOLDFAST_CONTROLLER_FAULTS'] ?? 200);
+const FAULTS = Number(process.env['HOLDFAST_CONTROLLER_FAULTS'] ?? 600);
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-const STEPS = 400;
-const FIRST: Release = { number: 1, kind: 'good', files: 1, more: false };
-/** No story tells of it, so it was never refused. */
-const LAST: Release = { number: 9, kind: 'good', files: 9, more: false };
+const THREADS = inSoak(availableParallelism(), 1);
+const THREAD = new URL('../../test/simulation/story-thread.ts', import.meta.url);
 
-async function told(seed: number, steps: number): Promise<Simulation> {
-  const simulation = new Simulation();
-  simulation.release(FIRST);
-  if (seed % 4 !== 0) await simulation.settle();
-  await disturb(simulation, fc.sample(disturbance, { seed, numRuns: steps }));
-  simulation.release(LAST);
-  await simulation.settle();
-  return simulation;
+async function inThread(stories: Stories, signal: AbortSignal): Promise<Told> {
+  const thread = new Worker(THREAD, { workerData: stories, execArgv: [] });
+  try {
+    const [result] = (await once(thread, 'message', { signal })) as [Told];
+    return result;
+  } finally {
+    await thread.terminate();
+  }
 }
 
 test(`${FAULTS} faults break no promise, and a release after them ends as if nothing had happened`, async (t) => {
-  const undisturbed = (await told(0, 0)).state();
-  let [faults, seed] = [0, FIRST_SEED];
-  for (; faults < FAULTS; seed += 1)
-    try {
-      const simulation = await told(seed, STEPS);
-      assert.deepEqual(simulation.state(), undisturbed);
-      assert.equal(simulation.condition('Ready')?.status, 'True');
-      faults += simulation.faults;
-    } catch (cause) {
-      throw new Error(`seed ${seed}, after ${faults} faults`, { cause });
-    }
-  t.diagnostic(`${faults} faults in ${seed - FIRST_SEED} stories`);
+  const shares = Array.from({ length: THREADS }, (_, at) => {
+    const stories = { faults: FAULTS / THREADS, seed: FIRST_SEED + at, stride: THREADS };
+    return THREADS === 1 ? tell(stories) : inThread(stories, t.signal);
+  });
+  const all = await Promise.all(shares);
+  const sum = (of: keyof Told): number => all.reduce((total, share) => total + share[of], 0);
+  t.diagnostic(`${sum('faults')} faults in ${sum('stories')} stories`);
 });
 
-test('the same seed is the same run, write for write', async () => {
+test('the same seed is the same run, write for write, whatever rounds find computed', async () => {
   // Nothing is decided by an Event.
-  const writes = async (): Promise<unknown[]> =>
-    (await told(FIRST_SEED, 60)).api.history.filter(({ kind }) => kind !== 'Event');
-  assert.deepEqual(await writes(), await writes());
+  const writes = async (options: SimulationOptions): Promise<unknown[]> =>
+    (await told(FIRST_SEED, inSoak(4_000, 60), options)).api.history.filter(({ kind }) => kind !== 'Event');
+  assert.deepEqual(await writes({}), await writes(COMPUTES_ANEW));
 });

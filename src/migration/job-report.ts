@@ -37,8 +37,9 @@ export function readNames(json: string | undefined): readonly string[] | undefin
 }
 
 function parsed(json: string | undefined): unknown {
+  if (json === undefined) return undefined;
   try {
-    return JSON.parse(json ?? '');
+    return JSON.parse(json);
   } catch {
     return undefined;
   }

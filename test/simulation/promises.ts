@@ -141,7 +141,7 @@ export class Promises {
   }
 
   #checkTable(name: string, text: string): void {
-    const { epoch } = JSON.parse(text) as { epoch: number };
+    const epoch = epochIn(text);
     const key = `${name} ${String(epoch)}`;
     assert.ok(text === (this.#tables.get(key) ?? text), `${name}: epoch ${String(epoch)} has two tables`);
     assert.ok(epoch >= (this.#epochs.get(name) ?? 0), `${name}: the epoch went back to ${String(epoch)}`);
@@ -173,6 +173,12 @@ export class Promises {
     const [release] = releases;
     if (release !== undefined && releases.size === 1 && services.every(isComplete)) this.#ready.add(release);
   }
+}
+
+/** Without reading the slots behind it. */
+function epochIn(table: string): number {
+  const [, epoch] = /"epoch":(\d+)/.exec(table) ?? assert.fail('a table has an epoch');
+  return Number(epoch);
 }
 
 export function memoryIn(data: Readonly<Record<string, string>>): Memory {

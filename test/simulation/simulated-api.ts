@@ -26,6 +26,9 @@ export class SimulatedApi {
   /** What was applied last, by object; only of those that were made by an apply. */
   readonly #applied = new Map<string, unknown>();
   readonly #checksVersions: boolean;
+  /** By kind: its objects, until the next change; and how long the history was after the last one. */
+  readonly #lists = new Map<string, readonly Manifest[]>();
+  readonly #changedAt = new Map<string, number>();
   readonly history: Change[] = [];
   #versions = 100;
   #secrets = 0;
@@ -47,9 +50,16 @@ export class SimulatedApi {
     return this.#objects.get(`${kind} ${name}`);
   }
 
-  all(kind?: string): Manifest[] {
-    const objects = [...this.#objects.values()];
-    return kind === undefined ? objects : objects.filter((object) => object.kind === kind);
+  all(kind?: string): readonly Manifest[] {
+    if (kind === undefined) return [...this.#objects.values()];
+    const list = this.#lists.get(kind) ?? this.all().filter((object) => object.kind === kind);
+    this.#lists.set(kind, list);
+    return list;
+  }
+
+  /** So much of the history has every change of a kind. */
+  changedAt(kind: string): number {
+    return this.#changedAt.get(kind) ?? 0;
   }
 
   create(object: Manifest): Manifest {
@@ -116,7 +126,8 @@ export class SimulatedApi {
       this.#applied.set(keyOf(object), { ...before, spec });
     }
     const live = this.#found(object.kind, object.metadata);
-    return this.#put(live, { ...live, ...change });
+    const isKnown = Object.entries(change).every(([key, value]) => isDeepStrictEqual(live[key], value));
+    return isKnown ? live : this.#put(live, { ...live, ...change });
   }
 
   #found(kind: string, ref: ObjectRef): Manifest {
@@ -161,14 +172,19 @@ export class SimulatedApi {
     this.#versions += 1;
     const kept = { ...object, metadata: { ...object.metadata, resourceVersion: String(this.#versions) } };
     this.#objects.set(keyOf(object), kept);
-    this.history.push({ kind: object.kind, name: object.metadata.name, object: kept });
+    this.#note({ kind: object.kind, name: object.metadata.name, object: kept });
     return kept;
+  }
+
+  #note(change: Change): void {
+    this.#changedAt.set(change.kind, this.history.push(change));
+    this.#lists.delete(change.kind);
   }
 
   #delete(object: Manifest): void {
     this.#objects.delete(keyOf(object));
     this.#applied.delete(keyOf(object));
-    this.history.push({ kind: object.kind, name: object.metadata.name, object: undefined });
+    this.#note({ kind: object.kind, name: object.metadata.name, object: undefined });
     const { uid } = object.metadata;
     for (const other of this.all())
       if (other.metadata.ownerReferences?.some((owner) => owner.uid === uid) === true) this.#delete(other);
@@ -177,7 +193,7 @@ export class SimulatedApi {
 
 /** The one default that a forgotten key would fall back to with consequences. */
 function withDefaults(object: Manifest): Manifest {
-  if (object.kind !== 'Deployment') return object;
+  if (object.kind !== 'Deployment' || 'replicas' in (object['spec'] as object)) return object;
   return { ...object, spec: { replicas: 1, ...(object['spec'] as object) } };
 }
 

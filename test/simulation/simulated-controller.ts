@@ -6,6 +6,7 @@
  */
 import { LoadScaling } from '../../src/controller/load-scaling.ts';
 import { PerApp } from '../../src/platform/kubernetes/per-app.ts';
+import type { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
 import { LoadLooks } from '../../src/scaling/load-looks.ts';
 import { lookAfter, type RoundSurroundings } from '../../src/cli/cluster-round.ts';
 import type { RoundPlatform } from '../../src/controller/reconcile.ts';
@@ -54,11 +55,19 @@ export interface Fate {
   readonly beforeWrite?: (n: number) => Promise<void> | undefined;
 }
 
+interface Cluster {
+  readonly api: SimulatedApi;
+  readonly routers: SimulatedRouters;
+  /** Asked for each round. */
+  readonly computed: () => RoundCache;
+}
+
 export class SimulatedController {
   readonly #api: SimulatedApi;
   readonly #routers: SimulatedRouters;
   readonly #confirmed = new ConfirmedRouters();
   readonly #loadLooks = new PerApp(() => new LoadLooks());
+  readonly #computed: () => RoundCache;
   readonly #scaling = new PerApp(() => new LoadScaling());
   readonly #databaseTurns = new DatabaseTurns(() => undefined);
   /** Of no application here. */
@@ -74,19 +83,17 @@ export class SimulatedController {
   /** By kind: how much of the history is known. */
   readonly #seen = new Map<Kind, number>(KINDS.map((kind) => [kind, 0]));
   readonly #cache = new Map<Kind, Map<string, Manifest>>(KINDS.map((kind) => [kind, new Map()]));
+  #view: ClusterView | undefined;
   /** Requests to write, whether they changed anything or not. */
   writes = 0;
   /** How often it has died, stood still, worked from an old cache, or was hindered by the network. */
   mishaps = 0;
   readonly #late: (() => unknown)[] = [];
 
-  constructor(
-    { api, routers }: { readonly api: SimulatedApi; readonly routers: SimulatedRouters },
-    app: string,
-    variant: Variant = (platform) => platform,
-  ) {
+  constructor({ api, routers, computed }: Cluster, app: string, variant: Variant = (platform) => platform) {
     this.#api = api;
     this.#routers = routers;
+    this.#computed = computed;
     this.#app = app;
     this.#variant = variant;
   }
@@ -103,16 +110,15 @@ export class SimulatedController {
 
   /** Its cache lacks a change. */
   get isBehind(): boolean {
-    return [...this.#seen].some(([kind, seen]) =>
-      this.#api.history.slice(seen).some((change) => change.kind === kind),
-    );
+    return KINDS.some((kind) => (this.#seen.get(kind) ?? 0) < this.#api.changedAt(kind));
   }
 
   /** Learns of what has happened, of some kinds only if told so. */
   catchUp(kinds: readonly Kind[] = KINDS): void {
     for (const kind of kinds) {
       const objects = this.#cache.get(kind);
-      for (const change of this.#api.history.slice(this.#seen.get(kind))) {
+      for (const change of this.#api.history.slice(this.#seen.get(kind), this.#api.changedAt(kind))) {
+        this.#view = undefined;
         if (change.kind !== kind) continue;
         if (change.object === undefined) objects?.delete(change.name);
         else objects?.set(change.name, change.object);
@@ -122,7 +128,10 @@ export class SimulatedController {
   }
 
   view(): ClusterView {
-    return new ClusterView(new Map([...this.#cache].map(([kind, objects]) => [kind, [...objects.values()]])));
+    this.#view ??= new ClusterView(
+      new Map([...this.#cache].map(([kind, objects]) => [kind, [...objects.values()]])),
+    );
+    return this.#view;
   }
 
   /** One round. What goes wrong because something else was quicker, or by its own death, is left to the next one. */
@@ -151,6 +160,7 @@ export class SimulatedController {
       databaseTurns: this.#databaseTurns,
       sessions: this.#sessions,
       loadLooks: this.#loadLooks,
+      computed: new PerApp(this.#computed),
       scaling: this.#scaling,
       identity: 'simulated',
       log: () => undefined,

@@ -51,6 +51,7 @@ export class SimulatedKubernetes {
   readonly migrated = new Set<string>();
   /** Of each rollout: how far it was, and since when. */
   readonly #progress = new Map<string, { readonly state: string; readonly since: number }>();
+  readonly #hashes = new WeakMap<Template, string>();
   #pods = 0;
 
   constructor(api: SimulatedApi) {
@@ -152,7 +153,8 @@ export class SimulatedKubernetes {
 
   #roll(deployment: Templated): void {
     const { replicas = 1, template } = deployment.spec;
-    const hash = digest(template).slice(0, 8);
+    const hash = this.#hashes.get(template) ?? digest(template).slice(0, 8);
+    this.#hashes.set(template, hash);
     const pods = this.#podsOf(deployment);
     const updated = pods.filter(({ metadata }) => metadata.labels?.['pod-template-hash'] === hash);
     const outdated = pods.filter((pod) => !updated.includes(pod));

@@ -3,8 +3,8 @@ import type { AskRouters } from '../../src/platform/kubernetes/router-states.ts'
 import { SERVICE_LABEL } from '../../src/platform/kubernetes/objects/names.ts';
 import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
-import type { OwnerTable } from '../../src/routing/owner-table.ts';
-import { decodeStructure, decodeTableText } from '../../src/routing/router/published-structure.ts';
+import type { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
+import { decodeStructure } from '../../src/routing/router/published-structure.ts';
 import type { RouterState } from '../../src/routing/router/router-state.ts';
 import type { SimulatedApi } from './simulated-api.ts';
 
@@ -16,9 +16,10 @@ export class SimulatedRouters {
   readonly stuck = new Set<string>();
   /** Questions so far. */
   questions = 0;
-  #read: { readonly text: string; readonly table: OwnerTable } | undefined;
+  readonly #computed: () => RoundCache;
 
-  constructor(api: SimulatedApi) {
+  constructor(api: SimulatedApi, computed: () => RoundCache) {
+    this.#computed = computed;
     this.#api = api;
   }
 
@@ -48,7 +49,7 @@ export class SimulatedRouters {
     if (text === undefined) return undefined;
     const { generation, backends } = decodeStructure(text);
     const tables = maps.flatMap(({ data }) =>
-      data?.['table'] === undefined ? [] : [this.#tableIn(data['table'])],
+      data?.['table'] === undefined ? [] : [this.#computed().table(data['table'])],
     );
     const services = backends.map(({ service, stateful }) => {
       const epoch = tables.find((table) => table.service === service)?.epoch ?? 0;
@@ -65,12 +66,6 @@ export class SimulatedRouters {
     if (state === undefined) return;
     for (const { metadata } of this.ready)
       if (!this.stuck.has(metadata.name)) this.#states.set(metadata.name, state);
-  }
-
-  /** Most ticks find the table of the tick before. */
-  #tableIn(text: string): OwnerTable {
-    if (this.#read?.text !== text) this.#read = { text, table: decodeTableText(text) };
-    return this.#read.table;
   }
 
   #servers(service: string): RouterState['services'][string]['servers'] {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
 import type { AppObject, Condition, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
 import { Promises, type Memory } from './promises.ts';
 import { SimulatedApi } from './simulated-api.ts';
 import { KINDS, SimulatedController, type Variant } from './simulated-controller.ts';
@@ -69,6 +70,8 @@ const NAMES = {
 export interface SimulationOptions {
   readonly checksVersions?: boolean;
   readonly variant?: Variant;
+  /** What a round finds computed. That decides nothing, so controllers and stories may share it. */
+  readonly computed?: () => RoundCache;
 }
 
 export class Simulation {
@@ -78,13 +81,16 @@ export class Simulation {
   readonly kubernetes: SimulatedKubernetes;
   readonly routers: SimulatedRouters;
   readonly controllers: readonly SimulatedController[];
+  readonly computed: () => RoundCache;
   readonly #promises: Promises;
   #harms = 0;
 
-  constructor({ checksVersions, variant }: SimulationOptions = {}) {
+  constructor({ checksVersions, variant, computed }: SimulationOptions = {}) {
+    const own = new RoundCache();
+    this.computed = computed ?? (() => own);
     this.api = new SimulatedApi(checksVersions);
     this.kubernetes = new SimulatedKubernetes(this.api);
-    this.routers = new SimulatedRouters(this.api);
+    this.routers = new SimulatedRouters(this.api, this.computed);
     this.controllers = [0, 1].map(() => new SimulatedController(this, APP, variant));
     this.#promises = new Promises(this.api, this.kubernetes, NAMES);
     this.api.create(node());

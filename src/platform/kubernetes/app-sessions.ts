@@ -97,10 +97,10 @@ export class AppSessions {
   }
 
   /** The tables in force, from the ConfigMaps of a round. Damaged tables are left out. */
-  tables(maps: readonly ConfigMap[]): Record<string, OwnerTable> {
+  tables(maps: readonly ConfigMap[], decode = decodeStoredText): Record<string, OwnerTable> {
     const now = performance.now();
     const seen = new Map(
-      maps.flatMap((map) => this.#read(map)).map((stored) => [stored.table.service, stored] as const),
+      maps.flatMap((map) => this.#read(map, decode)).map((stored) => [stored.table.service, stored] as const),
     );
     for (const [service, own] of this.#stored) {
       const isLate = own.table.epoch > (seen.get(service)?.table.epoch ?? 0);
@@ -111,14 +111,14 @@ export class AppSessions {
     return Object.fromEntries([...seen].map(([service, { table }]) => [service, table]));
   }
 
-  #read({ data, metadata: { resourceVersion } }: ConfigMap): Stored[] {
+  #read({ data, metadata: { resourceVersion } }: ConfigMap, decode: typeof decodeStoredText): Stored[] {
     const text = data?.[TABLE_KEY];
     if (text === undefined) return [];
     // Decoding a table is slow, and most rounds see the same table as the round before.
     for (const known of this.#stored.values())
       if (known.version !== undefined && known.version === resourceVersion) return [known];
     try {
-      return [{ table: decodeStoredText(text), version: resourceVersion }];
+      return [{ table: decode(text), version: resourceVersion }];
     } catch (error) {
       if (error instanceof OperationError) return [];
       throw error;

@@ -1,7 +1,6 @@
 /** Puts together what one round for one application of a cluster works with. */
 import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
-import { appFromData } from '../../app/parse.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { RESOURCE_TYPES } from './api/kube-object.ts';
 import { ClusterPlatform } from './cluster-platform.ts';
@@ -16,6 +15,7 @@ import { namesOf } from './objects/names.ts';
 import type { PerApp } from './per-app.ts';
 import type { Images } from './objects/pod-parts.ts';
 import type { AppObject, ConfigMap, Secret } from './observe/kinds.ts';
+import type { RoundCache } from './round-cache.ts';
 import type { AskRouters } from './router-states.ts';
 
 export interface RoundParts {
@@ -36,6 +36,7 @@ export interface PartsSurroundings {
   readonly sessions: ClusterSessions;
   readonly databaseTurns: DatabaseTurns;
   readonly loadLooks: PerApp<LoadLooks>;
+  readonly computed: PerApp<RoundCache>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
   /** So many random bytes for a secret, as text that needs no quoting anywhere. */
@@ -47,7 +48,8 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
   const { client, cache, loadLooks, sessions, ...shared } = around;
   const { name, namespace = '' } = object.metadata;
   const key = `${namespace}/${name}`;
-  const wanted = wantedOf(object);
+  const computed = around.computed.of(key);
+  const wanted = wantedOf(object, computed);
   const app = wanted instanceof UserError ? undefined : wanted;
   const view = cache.view();
   const memory = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).memory });
@@ -58,6 +60,7 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
     memory,
     owner: ownerOf(object),
     now: shared.now,
+    parse: computed.app,
   });
   const { scale, restarts, inForce, accepted } = await store.load();
   const apps = [app, inForce, accepted].filter((known) => known !== undefined);
@@ -71,14 +74,15 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
     userSecrets: await userSecrets(client, apps, namespace),
     sessions: sessions.of(key),
     loadLooks: loadLooks.of(key),
+    computed,
   });
   return { platform, store, wanted };
 }
 
 /** The objects are named by the App, so its spec has to have the same name. */
-function wantedOf({ spec, metadata }: AppObject): App | UserError {
+function wantedOf({ spec, metadata }: AppObject, computed: RoundCache): App | UserError {
   try {
-    const app = appFromData(spec);
+    const app = computed.app(spec);
     if (app.name === metadata.name) return app;
     return new UserError(`name: it is "${app.name}", but the App is called "${metadata.name}"`);
   } catch (error) {

@@ -9,7 +9,7 @@ import { makeGroupCertificate } from '../../database/galera/group-certificate.ts
 import { requireSameName } from '../../database/same-name.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { HISTORY_KEY } from '../../routing/router/published-structure.ts';
-import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
+import type { TableChange } from '../../routing/table-history.ts';
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { Observation } from '../observation.ts';
 import { StepRefused } from '../platform.ts';
@@ -21,14 +21,7 @@ import type { AppSessions } from './app-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './confirmed-routers.ts';
 import { ClusterWrites } from './cluster-writes.ts';
-import {
-  foundation,
-  migrationSource,
-  routerLayer,
-  serviceLayer,
-  templates,
-  type Surroundings,
-} from './objects/application-objects.ts';
+import { migrationSource, type Surroundings } from './objects/application-objects.ts';
 import { ownerOf } from './objects/manifest.ts';
 import { commandSetOf, migrationCommand } from './objects/command-job.ts';
 import { migrationSetOf } from './objects/migration-job.ts';
@@ -36,11 +29,11 @@ import { ANNOTATIONS, namesOf } from './objects/names.ts';
 import type { Images } from './objects/pod-parts.ts';
 import type { ClusterPrepared } from './objects/prepared.ts';
 import { certificateProblem } from './objects/router-certificate.ts';
-import { routingStructure } from './objects/routing-structure.ts';
 import type { AppObject, ConfigMap, Deployment, Secret } from './observe/kinds.ts';
 import type { DatabaseTurns } from './database-turns.ts';
 import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
+import type { RoundCache } from './round-cache.ts';
 import type { AskRouters } from './router-states.ts';
 import type { LoadLooks } from '../../scaling/load-looks.ts';
 
@@ -63,6 +56,7 @@ export interface ClusterPlatformInput {
   readonly sessions: AppSessions;
   readonly databaseTurns: DatabaseTurns;
   readonly loadLooks: LoadLooks;
+  readonly computed: RoundCache;
 }
 
 /** Bad request, forbidden, invalid: another try is no better. */
@@ -104,13 +98,9 @@ export class ClusterPlatform {
     if (known !== undefined) return known;
     if (app.database !== undefined && app.database.topology !== 'external')
       requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
-    const around = this.#surroundings();
-    const objects = [...foundation(app, around), ...serviceLayer(app, around), ...routerLayer(app, around)];
     const prepared = {
       app,
-      objects,
-      templates: templates(app, around),
-      structure: routingStructure(app, this.#namespace).generation,
+      ...this.#input.computed.rendered(app, this.#surroundings()),
       ...migrationsOf(app),
     };
     this.#prepared.set(app, prepared);
@@ -136,6 +126,7 @@ export class ClusterPlatform {
       certificateProblem: certificateProblem((inForce ?? wanted).app, this.#surroundings().secret, now()),
       sessions,
       loadLooks,
+      computed: this.#input.computed,
     });
     const key = `${this.#namespace}/${this.#name}`;
     return { ...observed, database: databaseTurns.seen(key, observed.database, now()) };
@@ -143,8 +134,8 @@ export class ClusterPlatform {
 
   /** The owner tables as published. One that was damaged by hand is as good as none. */
   tables(): Readonly<Record<string, OwnerTable>> {
-    const { view, sessions } = this.#input;
-    this.#tables ??= sessions.tables(view.of<ConfigMap>('ConfigMap', this.#ref()));
+    const { view, sessions, computed } = this.#input;
+    this.#tables ??= sessions.tables(view.of<ConfigMap>('ConfigMap', this.#ref()), computed.table);
     return this.#tables;
   }
 
@@ -152,7 +143,7 @@ export class ClusterPlatform {
   history(service: string): readonly TableChange[] {
     const name = namesOf(this.#name).owners(service);
     const map = this.#input.view.get<ConfigMap>('ConfigMap', { namespace: this.#namespace, name });
-    return parseHistoryText(map?.data?.[HISTORY_KEY]);
+    return this.#input.computed.history(service, map?.data?.[HISTORY_KEY]);
   }
 
   /**

@@ -19,6 +19,7 @@ import { labelsOf, namesOf } from './objects/names.ts';
 import type { Images } from './objects/pod-parts.ts';
 import { wantedObject, type ClusterPrepared } from './objects/prepared.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
+import type { RoundCache } from './round-cache.ts';
 import { scaleAnnotations } from './wishes.ts';
 import type { AppObject, ConfigMap, Deployment } from './observe/kinds.ts';
 
@@ -28,6 +29,7 @@ export interface ClusterWritesInput {
   readonly object: AppObject;
   readonly images: Images;
   readonly sessions: AppSessions;
+  readonly computed: RoundCache;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
 }
@@ -163,7 +165,7 @@ export class ClusterWrites {
     const name = namesOf(this.#name).owners(service);
     const ref = { namespace: this.#namespace, name };
     const published = this.#written.get(name) ?? this.#input.view.get<ConfigMap>('ConfigMap', ref);
-    const data = ownersData(published?.data, { ...next, at: this.#input.now() });
+    const data = ownersData(published?.data, { ...next, at: this.#input.now() }, this.#input.computed.table);
     const map = manifest('v1 ConfigMap', name, about, { data });
     const resourceVersion = version ?? this.#live(map)?.metadata.resourceVersion;
     const written =

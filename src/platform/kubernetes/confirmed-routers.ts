@@ -4,7 +4,6 @@
  */
 import { restartDelay, type Backoff } from '../../scaling/backoff.ts';
 import type { RouterState } from '../../routing/router/router-state.ts';
-import { digest } from './objects/manifest.ts';
 import { conditionOf, type Pod } from './observe/kinds.ts';
 import { routingLack, type ExpectedRouting } from './observe/routing-lack.ts';
 
@@ -36,7 +35,7 @@ export class ConfirmedRouters {
   /** What routers lack, a sentence each; none when all work as expected. */
   async lacks({ app, routers, expected, ask }: RouterQuestion): Promise<string[]> {
     const before = this.#known.get(app);
-    const wanted = digest(expected);
+    const wanted = JSON.stringify(expected);
     const found = await Promise.all(
       routers.map(async (router) => {
         const life = lifeOf(router);
@@ -73,5 +72,5 @@ export class ConfirmedRouters {
 function lifeOf(router: Pod): string {
   const { uid = '' } = router.metadata;
   const restarts = (router.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount);
-  return digest([uid, restarts, conditionOf(router, 'Ready')?.lastTransitionTime ?? '']);
+  return JSON.stringify([uid, restarts, conditionOf(router, 'Ready')?.lastTransitionTime ?? '']);
 }

@@ -43,6 +43,7 @@ class Desk {
     const client = { create: keep('create'), replace: keep('replace') } as unknown as KubeClient;
     const wanted = appFromData(object.spec);
     const store = new MemoryStore({
+      parse: appFromData,
       client,
       object,
       wanted,

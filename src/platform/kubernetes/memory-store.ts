@@ -6,7 +6,6 @@
 import { defined } from '../../app/defined.ts';
 import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
-import { appFromData } from '../../app/parse.ts';
 import type { Settings, SettingsStore } from '../platform.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import type { OwnerReference } from './api/kube-object.ts';
@@ -32,12 +31,15 @@ export interface MemoryInput {
   readonly memory: ConfigMap | undefined;
   readonly owner: OwnerReference;
   readonly now: () => number;
+  /** What a spec comes to. @throws UserError */
+  readonly parse: (spec: unknown) => App;
 }
 
 export class MemoryStore implements SettingsStore {
   readonly #input: MemoryInput;
   /** What each application that was read was read from. */
   readonly #specs = new Map<App, unknown>();
+  readonly #apps = new Map<string, App | undefined>();
 
   constructor(input: MemoryInput) {
     this.#input = input;
@@ -51,7 +53,7 @@ export class MemoryStore implements SettingsStore {
     const refused = rememberedValue(memory?.data?.['refused']) as
       | { spec: string; reason: string }
       | undefined;
-    const isRefused = refused?.spec === digest(object.spec);
+    const isRefused = refused?.spec !== undefined && refused.spec === digest(object.spec);
     return Promise.resolve({
       ...(inForce === undefined ? {} : { inForce }),
       ...(accepted === undefined ? {} : { accepted }),
@@ -96,10 +98,16 @@ export class MemoryStore implements SettingsStore {
 
   /** The same value for the same spec, so that "in force is what is wanted" can be seen. */
   #read(key: 'inForce' | 'accepted'): App | undefined {
-    const spec = rememberedValue(this.#input.memory?.data?.[key]);
+    if (!this.#apps.has(key))
+      this.#apps.set(key, this.#appOf(rememberedValue(this.#input.memory?.data?.[key])));
+    return this.#apps.get(key);
+  }
+
+  #appOf(spec: unknown): App | undefined {
     if (spec === undefined) return undefined;
-    for (const [app, known] of this.#specs) if (digest(known) === digest(spec)) return app;
-    const app = readable(spec);
+    const text = JSON.stringify(spec);
+    for (const [app, known] of this.#specs) if (JSON.stringify(known) === text) return app;
+    const app = readable(spec, this.#input.parse);
     if (app !== undefined) this.#specs.set(app, spec);
     return app;
   }
@@ -153,9 +161,9 @@ function mapIn(text: string | undefined): Readonly<Record<string, unknown>> {
 }
 
 /** Undefined for what an earlier version of Holdfast could read and this one can't. */
-function readable(spec: unknown): App | undefined {
+function readable(spec: unknown, parse: MemoryInput['parse']): App | undefined {
   try {
-    return appFromData(spec);
+    return parse(spec);
   } catch (error) {
     if (error instanceof UserError) return undefined;
     throw error;

@@ -1,6 +1,5 @@
 /** Writes an App's status, if it differs from the one that is there. */
 import type { KubeClient } from './api/kube-client.ts';
-import { digest } from './objects/manifest.ts';
 import { defined } from '../../app/defined.ts';
 import { valueAt } from '../../app/raw-value.ts';
 import { differenceOf } from './observe/difference.ts';
@@ -79,7 +78,7 @@ function dated(condition: NewCondition, before: readonly Condition[], now: numbe
 /** Equal both ways: a condition or an instance that is gone is a difference too. */
 function isSame(next: object, before: object | undefined): boolean {
   const [status, live] = [withoutCounts(next, before), withoutCounts(before, before)];
-  if (digest(status) === digest(live ?? {})) return true;
+  if (JSON.stringify(status) === JSON.stringify(live ?? {})) return true;
   return differenceOf(status, live) === undefined && differenceOf(live, status) === undefined;
 }
 

@@ -1,5 +1,5 @@
 /** Objects as they are sent to the API server, and digests of what they are made from. Pure. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { KubeObject, OwnerReference } from '../api/kube-object.ts';
 
 /** An object with whatever its kind has beside the metadata. */
@@ -44,7 +44,7 @@ export function manifest(kind: string, name: string, about: About, content: obje
 
 /** 16 hex characters of a value's content; the order of keys is part of it. */
 export function digest(value: unknown): string {
-  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+  return hash('sha256', JSON.stringify(value)).slice(0, 16);
 }
 
 /** The mark that an object goes when `owner` goes. */

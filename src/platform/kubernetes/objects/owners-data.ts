@@ -15,9 +15,10 @@ export interface NextTable extends Pick<TableChange, 'at' | 'reason'> {
 export function ownersData(
   published: Readonly<Record<string, string>> | undefined,
   { table, stored, at, reason }: NextTable,
+  decode = decodeStoredText,
 ): Record<string, string> {
   const { [TABLE_KEY]: text, [HISTORY_KEY]: history } = published ?? {};
-  const before = text === undefined ? undefined : readable(text);
+  const before = text === undefined ? undefined : readable(text, decode);
   const changes = withChange(parseHistoryText(history), before, table, { at, reason });
   return {
     [TABLE_KEY]: JSON.stringify(stored ?? encodeStored(table)),
@@ -26,9 +27,9 @@ export function ownersData(
 }
 
 /** One that was damaged by hand is as good as none. */
-function readable(text: string): OwnerTable | undefined {
+function readable(text: string, decode: typeof decodeStoredText): OwnerTable | undefined {
   try {
-    return decodeStoredText(text);
+    return decode(text);
   } catch (error) {
     if (error instanceof OperationError) return undefined;
     throw error;

@@ -16,16 +16,34 @@ export function wantedObjects(wanted: ClusterPrepared, inForce: ClusterPrepared)
 export function wantedObject(
   wanted: ClusterPrepared,
   inForce: ClusterPrepared,
-  { kind, name }: { readonly kind: string; readonly name: string },
+  named: Named,
 ): WantedObject | undefined {
-  const found = chosen(wanted, inForce).find(
-    ({ manifest }) => manifest.kind === kind && manifest.metadata.name === name,
-  );
+  const found = chosenObject(wanted, inForce, named);
   return found && stamped(found);
 }
 
+interface Named {
+  readonly kind: string;
+  readonly name: string;
+}
+
+/** As `wantedObject`, without its mark. */
+export function chosenObject(
+  wanted: ClusterPrepared,
+  inForce: ClusterPrepared,
+  { kind, name }: Named,
+): WantedObject | undefined {
+  const only = (prepared: ClusterPrepared): ClusterPrepared => ({
+    ...prepared,
+    objects: prepared.objects.filter(
+      ({ manifest }) => manifest.kind === kind && manifest.metadata.name === name,
+    ),
+  });
+  return chosen(only(wanted), only(inForce))[0];
+}
+
 /** The database follows what is wanted, services and routes what is in force. */
-function chosen(wanted: ClusterPrepared, inForce: ClusterPrepared): WantedObject[] {
+export function chosen(wanted: ClusterPrepared, inForce: ClusterPrepared): WantedObject[] {
   const isFoundation = ({ phase }: WantedObject): boolean => phase === 'database';
   return [
     ...withStillUsed(wanted.objects.filter(isFoundation), inForce.objects.filter(isFoundation)),
@@ -46,7 +64,7 @@ function withStillUsed(wanted: readonly WantedObject[], inForce: readonly Wanted
 
 /** A Secret has the keys of both; the migrator alone works for what is wanted. */
 function withKeysOf(wanted: WantedObject, used: WantedObject | undefined): WantedObject {
-  if (used === undefined || wanted.manifest.kind !== 'Secret') return wanted;
+  if (used === undefined || used === wanted || wanted.manifest.kind !== 'Secret') return wanted;
   const next = dataOf(wanted);
   const own = Object.fromEntries(
     [MIGRATOR_KEY, REPLICAS_KEY].flatMap((key) => (key in next ? [[key, next[key]]] : [])),
@@ -59,7 +77,7 @@ function dataOf({ manifest }: WantedObject): Readonly<Record<string, unknown>> {
 }
 
 /** A key that is dropped can be seen only by this mark: comparing with what is there would not miss it. */
-function stamped(object: WantedObject): WantedObject {
+export function stamped(object: WantedObject): WantedObject {
   const { manifest } = object;
   // A digest of secrets would tell whoever may read annotations that one has changed.
   const mark = digest(manifest.kind === 'Secret' ? Object.keys(dataOf(object)).toSorted() : manifest);

@@ -20,6 +20,7 @@ import { ANNOTATIONS, databaseServers, namesOf, PORTS } from '../objects/names.t
 import type { ClusterPrepared } from '../objects/prepared.ts';
 import { claimProblem } from './claim-change.ts';
 import type { ConfirmedRouters } from '../confirmed-routers.ts';
+import type { RoundCache } from '../round-cache.ts';
 import { tokenSecret, type AskRouters, type RouterStates } from '../router-states.ts';
 import {
   silentNodes,
@@ -63,6 +64,7 @@ export interface ApplicationInput extends AppRef {
   readonly certificateProblem?: string | undefined;
   readonly sessions: AppSessions;
   readonly loadLooks: LoadLooks;
+  readonly computed: RoundCache;
 }
 
 export async function observeApplication(input: ApplicationInput): Promise<Observation> {

@@ -7,6 +7,7 @@ import { ClusterView, OWNED_KINDS, type Kind } from '../cluster-view.ts';
 import { manifest, type Manifest } from '../objects/manifest.ts';
 import { labelsOf } from '../objects/names.ts';
 import { wantedObjects } from '../objects/prepared.ts';
+import { RoundCache } from '../round-cache.ts';
 import { observeObjects } from './observe-objects.ts';
 
 const WANTED = prepared(appFromData(FULL));
@@ -21,7 +22,9 @@ function view(objects: readonly Manifest[]): ClusterView {
 
 function seen(objects: readonly Manifest[], inForce = WANTED): ObjectObservation[] {
   const about = { view: view(objects), namespace: NAMESPACE, name: 'shop', uid: APP_UID };
-  return observeObjects({ ...about, wanted: WANTED, inForce }).filter(({ state }) => state !== 'as-wanted');
+  return observeObjects({ ...about, wanted: WANTED, inForce, computed: new RoundCache() }).filter(
+    ({ state }) => state !== 'as-wanted',
+  );
 }
 
 const OWNER = {

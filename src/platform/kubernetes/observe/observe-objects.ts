@@ -4,9 +4,9 @@ import type { KubeObject } from '../api/kube-object.ts';
 import { OWNED_KINDS, type AppRef, type ClusterView } from '../cluster-view.ts';
 import { TRIAL } from '../objects/database-trial.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';
-import { wantedObjects, type ClusterPrepared } from '../objects/prepared.ts';
+import { chosen, type ClusterPrepared } from '../objects/prepared.ts';
+import type { RoundCache } from '../round-cache.ts';
 import { claimChange } from './claim-change.ts';
-import { driftOf } from './drift.ts';
 import {
   conditionOf,
   isOnSilentNode,
@@ -26,17 +26,19 @@ export interface ObjectsInput extends AppRef {
   readonly uid: string;
   readonly wanted: ClusterPrepared;
   readonly inForce: ClusterPrepared;
+  readonly computed: RoundCache;
 }
 
 export function observeObjects(input: ObjectsInput): ObjectObservation[] {
-  const { view, namespace, wanted, inForce } = input;
-  const objects = wantedObjects(wanted, inForce);
-  const compared = objects.map(({ manifest, phase, part }): ObjectObservation => {
+  const { view, namespace, wanted, inForce, computed } = input;
+  const objects = chosen(wanted, inForce);
+  const compared = objects.map((object): ObjectObservation => {
+    const { manifest, phase, part } = object;
     const { kind, metadata } = manifest;
     const live = view.get(kind as (typeof OWNED_KINDS)[number], { namespace, name: metadata.name });
     const about = { kind, name: metadata.name, phase, part };
     if (live === undefined) return { ...about, state: 'missing' };
-    const difference = driftOf(manifest, live);
+    const difference = computed.drift(object, live);
     return difference === undefined
       ? { ...about, state: 'as-wanted' }
       : { ...about, state: 'different', difference };

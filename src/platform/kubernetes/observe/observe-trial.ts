@@ -6,7 +6,7 @@ import type { AppRef, ClusterView } from '../cluster-view.ts';
 import { databaseTrial } from '../objects/database-trial.ts';
 import type { About, Manifest } from '../objects/manifest.ts';
 import { databaseServers, namesOf } from '../objects/names.ts';
-import { wantedObject, type ClusterPrepared } from '../objects/prepared.ts';
+import { chosenObject, stamped, type ClusterPrepared } from '../objects/prepared.ts';
 import { driftOf } from './drift.ts';
 import { holds, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
@@ -26,14 +26,17 @@ export function trialJob(
   owner?: About['owner'],
 ): Manifest | undefined {
   if (hasSeveralServers(wanted.app.database)) return undefined;
-  const set = wantedObject(wanted, inForce, { kind: 'StatefulSet', name: namesOf(name).database })?.manifest;
+  const set = chosenObject(wanted, inForce, { kind: 'StatefulSet', name: namesOf(name).database });
   const live = view.get('StatefulSet', { namespace, name: namesOf(name).database });
-  if (set === undefined || live === undefined || driftOf(set, live) === undefined) return undefined;
+  if (set === undefined || live === undefined) return undefined;
   const works = databaseServers(wanted.app).some(({ pod }) => {
     const found = view.get<Pod>('Pod', { namespace, name: pod });
     return found !== undefined && holds(found, 'Ready');
   });
-  return works ? databaseTrial(name, { wanted: set, live }, { namespace, ...defined({ owner }) }) : undefined;
+  if (!works) return undefined;
+  const job = databaseTrial(name, { wanted: set.manifest, live }, { namespace, ...defined({ owner }) });
+  // Asked last, since it takes longest.
+  return job !== undefined && driftOf(stamped(set).manifest, live) !== undefined ? job : undefined;
 }
 
 export function observeTrial(input: TrialInput, silent: ReadonlySet<string>): DatabaseTrial | undefined {

@@ -1,0 +1,117 @@
+/**
+ * What rounds for one application have computed, and would compute again: most rounds see the specs and nearly all the objects of the
+ * round before. Each result is kept with all that it follows from, so nothing is decided by what is here or not.
+ */
+import type { App } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
+import type { OwnerTable } from '../../routing/owner-table.ts';
+import { decodeStoredText } from '../../routing/router/published-structure.ts';
+import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
+import type { KubeObject } from './api/kube-object.ts';
+import { KeptRendering } from './kept-rendering.ts';
+import {
+  foundation,
+  routerLayer,
+  serviceLayer,
+  templates,
+  type Surroundings,
+} from './objects/application-objects.ts';
+import type { Manifest, WantedObject } from './objects/manifest.ts';
+import { stamped, type ClusterPrepared } from './objects/prepared.ts';
+import { routingStructure } from './objects/routing-structure.ts';
+import { driftOf } from './observe/drift.ts';
+
+/** What is wanted, what is in force, what was accepted, and the one before. */
+const SPECS = 4;
+/** Tables that are kept: the one in force, and those that a cache which lags may show. */
+const TABLES = 3;
+
+/** Each by itself, since what changes one mostly leaves the others as they are. */
+function layersOf(app: App) {
+  return {
+    foundation: new KeptRendering((around) => foundation(app, around)),
+    services: new KeptRendering((around) => ({
+      objects: serviceLayer(app, around),
+      templates: templates(app, around),
+    })),
+    routers: new KeptRendering((around) => ({
+      objects: routerLayer(app, around),
+      structure: routingStructure(app, around.namespace).generation,
+    })),
+  };
+}
+
+interface Compared {
+  readonly marked: Manifest;
+  readonly live: KubeObject;
+  readonly drift: string | undefined;
+}
+
+export class RoundCache {
+  readonly #mostSpecs: number;
+  /** By their specs as JSON, the one that was used last at the end. */
+  readonly #apps = new Map<string, App>();
+  readonly #layers = new WeakMap<App, ReturnType<typeof layersOf>>();
+  #tables: readonly { readonly text: string; readonly table: OwnerTable }[] = [];
+  readonly #compared = new WeakMap<WantedObject, Compared>();
+  readonly #histories = new Map<string, { text: string | undefined; changes: readonly TableChange[] }>();
+
+  constructor(mostSpecs = SPECS) {
+    this.#mostSpecs = mostSpecs;
+  }
+
+  /** As `appFromData`. @throws UserError */
+  readonly app = (spec: unknown): App => {
+    const text = JSON.stringify(spec);
+    const app = this.#apps.get(text) ?? appFromData(spec);
+    this.#apps.delete(text);
+    this.#apps.set(text, app);
+    const [oldest = ''] = this.#apps.keys();
+    if (this.#apps.size > this.#mostSpecs) this.#apps.delete(oldest);
+    return app;
+  };
+
+  /** @throws UserError for what the application names and the cluster lacks */
+  rendered(app: App, around: Surroundings): Pick<ClusterPrepared, 'objects' | 'templates' | 'structure'> {
+    const layers = this.#layers.get(app) ?? layersOf(app);
+    this.#layers.set(app, layers);
+    // All but the functions.
+    const values = JSON.stringify(around);
+    const base = layers.foundation.in(around, values);
+    const services = layers.services.in(around, values);
+    const routers = layers.routers.in(around, values);
+    return {
+      objects: [...base, ...services.objects, ...routers.objects],
+      templates: services.templates,
+      structure: routers.structure,
+    };
+  }
+
+  /** As `driftOf`, of the object with its mark. Objects of a cluster are never changed in place. */
+  drift(wanted: WantedObject, live: KubeObject): string | undefined {
+    const known = this.#compared.get(wanted);
+    if (known?.live === live) return known.drift;
+    const marked = known?.marked ?? stamped(wanted).manifest;
+    const drift = driftOf(marked, live);
+    this.#compared.set(wanted, { marked, live, drift });
+    return drift;
+  }
+
+  /** As `decodeStoredText`. @throws OperationError */
+  readonly table = (text: string): OwnerTable => {
+    const known = this.#tables.find((one) => one.text === text);
+    if (known !== undefined) return known.table;
+    const table = decodeStoredText(text);
+    this.#tables = [{ text, table }, ...this.#tables.slice(0, TABLES - 1)];
+    return table;
+  };
+
+  /** As `parseHistoryText`. */
+  history(service: string, text: string | undefined): readonly TableChange[] {
+    const known = this.#histories.get(service);
+    if (known !== undefined && known.text === text) return known.changes;
+    const changes = parseHistoryText(text);
+    this.#histories.set(service, { text, changes });
+    return changes;
+  }
+}

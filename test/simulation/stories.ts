@@ -1,0 +1,61 @@
+/** Long stories of faults, each from a seed: an installation, whatever may happen, and a last release. */
+import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
+import { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
+import { disturb, disturbance } from './disturbance.ts';
+import { Simulation, type Release, type SimulationOptions } from './simulation.ts';
+
+const STEPS = 400;
+const FIRST: Release = { number: 1, kind: 'good', files: 1, more: false };
+/** No story tells of it, so it was never refused. */
+const LAST: Release = { number: 9, kind: 'good', files: 9, more: false };
+/** More than there are releases. */
+const SPECS = 100;
+
+/** No round finds anything computed. */
+export const COMPUTES_ANEW: SimulationOptions = { computed: () => new RoundCache() };
+
+export async function told(
+  seed: number,
+  steps: number,
+  options: SimulationOptions = {},
+): Promise<Simulation> {
+  const simulation = new Simulation(options);
+  simulation.release(FIRST);
+  if (seed % 4 !== 0) await simulation.settle();
+  await disturb(simulation, fc.sample(disturbance, { seed, numRuns: steps }));
+  simulation.release(LAST);
+  await simulation.settle();
+  return simulation;
+}
+
+export interface Stories {
+  /** So many at least. */
+  readonly faults: number;
+  /** Of the first story, and from each to the next. */
+  readonly seed: number;
+  readonly stride: number;
+}
+
+export interface Told {
+  readonly faults: number;
+  readonly stories: number;
+}
+
+/** @throws with the seed of the first story that breaks a promise, or does not end as if nothing had happened */
+export async function tell(wanted: Stories): Promise<Told> {
+  const cache = new RoundCache(SPECS);
+  const undisturbed = (await told(0, 0)).state();
+  let [faults, stories] = [0, 0];
+  for (let { seed } = wanted; faults < wanted.faults; seed += wanted.stride)
+    try {
+      const simulation = await told(seed, STEPS, { computed: () => cache });
+      assert.deepEqual(simulation.state(), undisturbed);
+      assert.equal(simulation.condition('Ready')?.status, 'True');
+      faults += simulation.faults;
+      stories += 1;
+    } catch (cause) {
+      throw new Error(`seed ${seed}, after ${faults} faults`, { cause });
+    }
+  return { faults, stories };
+}
