@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { messageOf, UserError } from '../app/failure.ts';
 import type { Command, LoadPart, Reply, StagePlan } from './messages.ts';
 import { goOn, type Going } from './going-on.ts';
-import { Stage } from './stage.ts';
+import { Stage, SYSTEM_CLOCK } from './stage.ts';
 import { UserGroup } from './user-group.ts';
 
 /** Serves the process that has forked this one. Never resolves: the process ends when the channel does. */
@@ -81,6 +81,7 @@ function stageOf(plan: StagePlan, group: UserGroup): Stage {
   const { users, target } = group.scenario;
   return new Stage({
     ...plan,
+    clock: SYSTEM_CLOCK,
     within: target.within,
     rate: (group.shareOf(plan.users) * 1000) / users.think,
     random: Math.random,

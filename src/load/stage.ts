@@ -9,7 +9,20 @@ import { encoded, newHistogram, record } from './latencies.ts';
 import type { StagePart, StagePlan } from './messages.ts';
 import type { Failure } from './user-group.ts';
 
+/** In ms. */
+export interface StageClock {
+  readonly now: () => number;
+  /** With 0 the process stays awake, and only lets in what has arrived. */
+  readonly sleep: (ms: number) => Promise<void>;
+}
+
+export const SYSTEM_CLOCK: StageClock = {
+  now: () => performance.now(),
+  sleep: (ms) => new Promise((resolve) => (ms === 0 ? setImmediate(resolve) : setTimeout(resolve, ms))),
+};
+
 export interface StageInput extends StagePlan {
+  readonly clock: StageClock;
   /** Due requests a second of this process. */
   readonly rate: number;
   /** How long an answer may take; ms. */
@@ -49,8 +62,8 @@ export class Stage {
   }
 
   async run(): Promise<StagePart> {
-    const { settle, measure, abandon, within, rate } = this.#input;
-    const start = performance.now();
+    const { settle, measure, abandon, within, rate, clock } = this.#input;
+    const start = clock.now();
     const counted = start + settle;
     const end = counted + measure;
     const most = LEAST_BACKLOG + (rate * within * BACKLOG) / 1000;
@@ -58,15 +71,15 @@ export class Stage {
     let usage = usageSince();
     let isCounting = false;
     const mayGoOn = (): boolean => !this.#isStopped && this.#underWay.size <= most;
-    for (let now = start; now < end && mayGoOn(); now = performance.now()) {
+    for (let now = start; now < end && mayGoOn(); now = clock.now()) {
       if (!isCounting && now >= counted) {
         usage = usageSince();
         isCounting = true;
       }
       for (; next <= now && next < end; next += this.#gap()) this.#fire(next, next >= counted);
-      await pause(Math.min(next, end) - performance.now(), within);
+      await clock.sleep(pause(Math.min(next, end) - clock.now(), within));
     }
-    const ended = performance.now();
+    const ended = clock.now();
     this.#isCutShort = ended < end;
     const used = usage();
     // Answers that are still to come tell how late they are; but nobody waits for them for ever.
@@ -92,10 +105,11 @@ export class Stage {
   }
 
   #fire(due: number, counts: boolean): void {
-    const sent = performance.now();
-    const asked = this.#input.send().then((failure) => {
+    const { clock, send } = this.#input;
+    const sent = clock.now();
+    const asked = send().then((failure) => {
       this.#underWay.delete(asked);
-      if (counts) this.#count(performance.now() - due, failure);
+      if (counts) this.#count(clock.now() - due, failure);
     });
     this.#underWay.add(asked);
     if (!counts) return;
@@ -113,11 +127,8 @@ export class Stage {
 }
 
 /** A timer is up to a ms late. To be exact the process has to stay awake, on a processor that the application then lacks. */
-function pause(ms: number, within: number): Promise<void> {
-  return new Promise((resolve) => {
-    if (ms < 1 && within < EXACT_BELOW) setImmediate(resolve);
-    else setTimeout(resolve, Math.max(1, ms));
-  });
+function pause(ms: number, within: number): number {
+  return ms < 1 && within < EXACT_BELOW ? 0 : Math.max(1, ms);
 }
 
 /** What this process has used since the call, as shares of one processor and of the time. */
