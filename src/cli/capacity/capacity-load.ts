@@ -25,7 +25,7 @@ export async function withLoad<Result>(
       return await measure({
         startUsers: (users) => load.startUsers(users),
         tryStage: async (plan) => ({
-          ...(await observed({ load, watch }, plan, tested.parts)),
+          ...(await observed({ load, watch }, plan, await tested.parts())),
           within: scenario.target.within,
         }),
         signal: interrupted,

@@ -16,7 +16,8 @@ const READY_TIMEOUT = 30_000;
 export interface TestedApplication {
   /** As its users have it. */
   readonly url: string;
-  readonly parts: readonly Part[];
+  /** As they are now: the load may bring more instances, or end a server. */
+  readonly parts: () => Promise<readonly Part[]>;
   readonly database?: TestedDatabase;
 }
 
@@ -48,7 +49,10 @@ export async function testedApplication(
   const status = await readyStatus(options, context);
   const { url } = status;
   if (url === null) throw new UserError('the application has no URL, so it has no users');
-  const parts = partsOf(status);
+  const control = await controlOf(options, context);
+  // Its controller may just be away.
+  const parts = async (): Promise<Part[]> =>
+    partsOf((await control.status().catch(() => undefined)) ?? status);
   if (app.database === undefined) return { url, parts };
   const as = (user: string): ReturnType<typeof databaseOf> =>
     databaseOf(app, folder, { user, shell: context.env });
