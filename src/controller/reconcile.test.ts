@@ -236,6 +236,22 @@ test('neither an installation nor a release changes the number that an autoscale
   assert.equal(simulation.deployment('pages').spec.replicas, 4);
 });
 
+test('an autoscaler takes no instance away during a release, whether that is accepted or rolled back', async () => {
+  for (const kind of ['good', 'never-ready'] as const) {
+    const simulation = await installed();
+    const behavior = (): unknown => {
+      const { spec } = simulation.api.get('HorizontalPodAutoscaler', { name: 'shop-pages' }) ?? assert.fail();
+      return (spec as { behavior?: unknown }).behavior;
+    };
+    assert.equal(behavior(), undefined);
+    simulation.release({ ...FIRST, number: 2, kind });
+    await step(simulation, 2);
+    assert.deepEqual(behavior(), { scaleDown: { selectPolicy: 'Disabled' } });
+    await simulation.settle();
+    assert.equal(behavior(), undefined);
+  }
+});
+
 test('a table that is deleted while no instance is ready goes on with a later epoch', async () => {
   const simulation = await installed();
   const epoch = (): number => simulation.routers.published()?.services['login']?.epoch ?? 0;

@@ -71,6 +71,7 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
     ...shared,
     scale,
     restarts,
+    accepted,
     userSecrets: await userSecrets(client, apps, namespace),
     sessions: sessions.of(key),
     loadLooks: loadLooks.of(key),

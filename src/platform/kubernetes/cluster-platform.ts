@@ -47,6 +47,8 @@ export interface ClusterPlatformInput {
   readonly ipv6: boolean;
   readonly scale: Readonly<Record<string, number>>;
   readonly restarts: Readonly<Record<string, number>>;
+  /** The last release with which everything was ready. */
+  readonly accepted: App | undefined;
   /** Secrets that are not Holdfast's own, read anew for this round. */
   readonly userSecrets: ReadonlyMap<string, Secret>;
   readonly random: (bytes: number) => string;
@@ -98,9 +100,11 @@ export class ClusterPlatform {
     if (known !== undefined) return known;
     if (app.database !== undefined && app.database.topology !== 'external')
       requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
+    const { accepted = app } = this.#input;
+    const around = { ...this.#surroundings(), isBeingReleased: accepted !== app };
     const prepared = {
       app,
-      ...this.#input.computed.rendered(app, this.#surroundings()),
+      ...this.#input.computed.rendered(app, around),
       ...migrationsOf(app),
     };
     this.#prepared.set(app, prepared);

@@ -30,6 +30,8 @@ export interface Surroundings {
   readonly secret: (name: string) => Secret | undefined;
   /** A set of migrations has come into force: what pods were made for has been applied. */
   readonly isInForce: boolean;
+  /** The application is to follow one that was accepted, and is not accepted itself yet. */
+  readonly isBeingReleased?: boolean;
   /** The annotations of a service's Deployment as it is. */
   readonly deployed: (service: string) => Readonly<Record<string, string>> | undefined;
   readonly random: (bytes: number) => string;
@@ -72,14 +74,14 @@ export function migrationSource({ migrations }: App): MigrationFiles | undefined
 }
 
 function inputOf(app: App, service: Service, around: Surroundings): ServiceInput {
-  const { namespace, owner, restarts, ipv6 } = around;
+  const { namespace, owner, restarts, ipv6, isBeingReleased } = around;
   const files = migrationSource(app);
   const input: ServiceInput = {
     app,
     service,
     namespace,
     owner,
-    ...defined({ ipv6 }),
+    ...defined({ ipv6, isBeingReleased }),
     count: around.count(service),
     exists: around.deployed(service.name) !== undefined,
     revision: digest([

@@ -40,6 +40,8 @@ export interface ServiceInput {
   readonly owner: About['owner'];
   /** Pods have IPv6 addresses, perhaps others too. */
   readonly ipv6?: boolean;
+  /** No instance is taken away for a lower load meanwhile. */
+  readonly isBeingReleased?: boolean;
 }
 
 /** How long a release may stand still beyond `health.start` before it is rolled back; ms. */
@@ -223,7 +225,11 @@ function leaving({ stateful }: Service): object {
     : { httpGet: { path: '/drain', port: PORTS.drain, scheme: 'HTTP' } };
 }
 
-function autoscaler({ app, service, count }: ServiceInput, name: string, about: About): Manifest {
+function autoscaler(
+  { app, service, count, isBeingReleased }: ServiceInput,
+  name: string,
+  about: About,
+): Manifest {
   const { cpu, memory, max } = service.instances;
   const metric = (resource: string, share: number | undefined): object[] =>
     share === undefined
@@ -244,6 +250,7 @@ function autoscaler({ app, service, count }: ServiceInput, name: string, about: 
       minReplicas: count,
       maxReplicas: max,
       metrics: [...metric('cpu', cpu), ...metric('memory', memory)],
+      ...(isBeingReleased === true ? { behavior: { scaleDown: { selectPolicy: 'Disabled' } } } : {}),
     },
   });
 }

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseApp } from '../app/parse.ts';
+import type { InstanceObservation, Observation } from '../platform/observation.ts';
+import { CALM } from '../scaling/load-scaler.ts';
+import type { Desired } from './desired.ts';
+import { LoadScaling } from './load-scaling.ts';
+
+const app = parseApp(
+  'name: shop\nservices: { web: { run: x, instances: { min: 1, max: 3, requests: 10 } } }',
+  'holdfast.yaml',
+);
+const inForce = { app, templates: { web: 'new' }, structure: 's' };
+
+function instance(template: string, ordinal: number): InstanceObservation {
+  const id = `web-${ordinal}`;
+  const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
+  const place = { host: '127.0.0.1', port: 1, template, incarnation: id };
+  return { id, service: 'web', ordinal, state: 'ready', ...times, ...place };
+}
+
+/** The first other number that three instances without any request are to have, within twice the calm time. */
+function numberAfterCalm(wanted: Desired['wanted'], templates: readonly string[]): number | undefined {
+  const scaling = new LoadScaling();
+  const instances = templates.map(instance);
+  for (let at = 0; at <= 2 * CALM; at += 5_000) {
+    const observed: Observation = {
+      now: at,
+      instances,
+      load: { at, instances: new Map(instances.map(({ id }) => [id, { requests: 0 }])) },
+      database: { state: 'none' },
+      migrations: { state: 'none', applied: 0, pending: 0 },
+      router: { state: 'ready', since: 0, backends: {} },
+    };
+    const change = scaling.follow({ wanted, inForce, scale: { web: 3 } }, observed)['web'];
+    if (change !== undefined) return change.count;
+  }
+  return undefined;
+}
+
+test('no instance is taken away while a release waits for its migrations, or while an outdated instance is left', () => {
+  assert.equal(numberAfterCalm(inForce, ['new', 'new', 'new']), 1);
+  assert.equal(
+    numberAfterCalm({ ...inForce, templates: { web: 'newer' } }, ['new', 'new', 'new']),
+    undefined,
+  );
+  assert.equal(numberAfterCalm(inForce, ['new', 'new', 'old']), undefined);
+});

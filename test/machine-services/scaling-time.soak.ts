@@ -1,0 +1,46 @@
+/** How long it takes from the moment at which the load rises until a new instance answers a user. */
+import assert from 'node:assert/strict';
+import { availableParallelism } from 'node:os';
+import { test } from 'node:test';
+import { askAs, Load } from '../routing/load.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { eventually } from '../support/haproxy.ts';
+import { services } from '../support/services.ts';
+
+/** In ms. */
+const PROMISED = 10_000;
+
+const LIMITS = {
+  requests: 'instances: { min: 1, max: 2, requests: 10 }',
+  sessions: 'stateful: { key: { header: x-user } }, instances: { min: 1, max: 2, sessions: 10 }',
+  // Processor time brings no more instances than there are processors.
+  ...(availableParallelism() > 1 ? { cpu: 'instances: { min: 1, max: 2, cpu: 5% }' } : {}),
+};
+
+for (const [signal, limit] of Object.entries(LIMITS))
+  test(`by ${signal} a new instance serves within ${PROMISED / 1000} s`, async (t) => {
+    await using app = await AppFolder.create(
+      `name: app\nservices: { web: { run: ${JSON.stringify(services.counter)}, ${limit} } }\n`,
+    );
+    await app.must('up', '--detach');
+    const port = await app.routerPort();
+    const began = performance.now();
+    const load = new Load(
+      port,
+      Array.from({ length: 15 }, (_, index) => `user-${index}`),
+    );
+    let newcomers = 0;
+    try {
+      await eventually('the new instance answers', async () => {
+        // Those who have a session stay where it is.
+        const { body } = await askAs(port, `newcomer-${(newcomers += 1)}`);
+        return (JSON.parse(body) as { instance: string }).instance === 'web-2';
+      });
+    } finally {
+      await load.end();
+    }
+    const took = Math.round(performance.now() - began);
+    t.diagnostic(`${took} ms`);
+    assert.deepEqual(load.failures, []);
+    assert.ok(took <= PROMISED, `${took} ms`);
+  });
