@@ -15,6 +15,7 @@ export const DRILL_NAMES = [
   'kill-migrator',
   'kill-ledger',
   'drain-node',
+  'bad-release',
 ] as const;
 
 export type DrillName = (typeof DRILL_NAMES)[number];
@@ -91,7 +92,7 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     writesTo: 'database',
   },
   'kill-migrator': {
-    does: 'migrates a schema of its own, and kills the migrator (SIGKILL) again and again meanwhile',
+    does: 'expands a table of its own that an old version uses, and kills the migrator (SIGKILL) again and again meanwhile',
     noticed: 'nothing; some answers take longer',
     mayFail: false,
   },
@@ -106,6 +107,11 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     noticed: 'nothing; some answers take longer',
     mayFail: false,
   },
+  'bad-release': {
+    does: 'releases an image that does not exist, waits until that is rolled back, and puts the image before back into the App',
+    noticed: 'nothing',
+    mayFail: false,
+  },
 };
 
 /** What a cluster does otherwise. */
@@ -114,15 +120,15 @@ const ON_CLUSTER: Readonly<Partial<Record<DrillName, Pick<Drill, 'does'>>>> = {
   'kill-controller': { does: 'kills the controller that leads (SIGKILL); it, or another one, goes on' },
 };
 
-/** The image of a service may lack a shell, by which it is stopped; nodes are a cluster's. */
-const MISSING: Readonly<Record<DrillPlatform, DrillName>> = {
-  machine: 'drain-node',
-  cluster: 'freeze-instance',
+/** The image of a service may lack a shell, by which it is stopped; nodes and images are a cluster's. */
+const MISSING: Readonly<Record<DrillPlatform, readonly DrillName[]>> = {
+  machine: ['drain-node', 'bad-release'],
+  cluster: ['freeze-instance'],
 };
 
 export function drillsOn(platform: DrillPlatform): readonly Drill[] {
   const changed = platform === 'cluster' ? ON_CLUSTER : {};
-  return DRILL_NAMES.filter((name) => name !== MISSING[platform]).map((name) => ({
+  return DRILL_NAMES.filter((name) => !MISSING[platform].includes(name)).map((name) => ({
     name,
     ...ABOUT[name],
     ...changed[name],

@@ -1,6 +1,7 @@
 /**
  * Runs migrations of the drill's own, in a schema of its own, and kills the migrator again and again while it is at work. Each step
- * adds a column and then a row that needs it: so a statement that is left out or applied twice shows.
+ * adds a column and then a row that needs it: so a statement that is left out or applied twice shows. An old version, which
+ * knows none of these columns, uses the table all the time.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,6 +17,7 @@ import { connectionOptions, connectionUrl, parseConnectionUrl } from '../databas
 import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import { leaveDatabase } from '../load/leave-database.ts';
+import { OldVersion } from './old-version.ts';
 import { requireFreeSchema } from './writes.ts';
 
 const STEPS = Array.from({ length: 30 }, (_, index) => index + 1);
@@ -41,7 +43,7 @@ export interface KilledMigrator {
   /** How often it was at work when it was killed. */
   readonly kills: number;
   readonly statements: number;
-  /** What was not applied exactly once, a sentence each. */
+  /** What was not applied exactly once, or was refused to the old version; a sentence each. */
   readonly wrong: readonly string[];
 }
 
@@ -52,16 +54,19 @@ export async function killMigrator(scene: MigratorScene): Promise<KilledMigrator
   // Its end is seen by whoever asks next.
   sql.on('error', () => undefined);
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-drill-'));
+  const old = new OldVersion(scene.url);
   try {
     await sql.query(`CREATE OR REPLACE DATABASE ${DRILL_SCHEMA}`);
     const statements = await writeMigrations(join(folder, 'migrations'));
     const ends: RunEnd[] = [];
+    old.start();
     for (const steps of [...KILLED_AFTER, Infinity])
       ends.push(await runUntil(async () => (await appliedSteps(sql)).length >= steps, folder, scene));
     const problems = new Set(ends.flatMap(({ problem }) => problem ?? []));
-    const wrong = [...problems, ...miscounted(await appliedSteps(sql))];
+    const wrong = [...problems, ...miscounted(await appliedSteps(sql)), ...(await old.end())];
     return { kills: ends.filter(({ isKilled }) => isKilled).length, statements, wrong };
   } finally {
+    await old.end();
     await rm(folder, { recursive: true, force: true, maxRetries: 5 });
     // Otherwise the next drill removes it.
     await sql.query(`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`).catch(() => undefined);
@@ -125,7 +130,7 @@ async function runUntil(
 async function appliedSteps(sql: Connection): Promise<number[]> {
   try {
     const [rows] = await sql.query<RowDataPacket[]>({
-      sql: `SELECT step FROM ${DRILL_SCHEMA}.applied`,
+      sql: `SELECT step FROM ${DRILL_SCHEMA}.applied WHERE step > 0`,
       timeout: RUN_TIMEOUT,
     });
     return rows.map((row) => Number(row['step']));

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
+import { valueAt } from '../../src/app/raw-value.ts';
 import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../cluster/until.ts';
 import type { Drilled } from '../machine-services/drill-verb.ts';
 import type { AppFolder, Result } from '../support/app-folder.ts';
@@ -94,6 +96,29 @@ describe('capacity and drill on a cluster', () => {
     'scale',
     'drain-node',
   ].forEach(losesNothing);
+
+  const loginImage = async (): Promise<unknown> => {
+    const object = await app.get<AppObject>(RESOURCE_TYPES.App, 'community');
+    return valueAt(object?.spec, 'services', 'login', 'image');
+  };
+
+  it('drill bad-release sees the release rolled back, and leaves the App as it was', async () => {
+    const before = await loginImage();
+    const { code, stdout, stderr } = await run('drill', 'bad-release', '--calm', '2s');
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, /the release of login was rolled back after \d+ s/);
+    assert.equal(await loginImage(), before);
+  });
+
+  it('a bad release is taken out of the App when its drill is killed', async () => {
+    const before = await loginImage();
+    const verb = folder.start(onCluster(['drill', 'bad-release', '--calm', '1s']), VERB_TIMEOUT);
+    await until('it is released', VERB_TIMEOUT, async () => (await loginImage()) !== before);
+    verb.signal('SIGKILL');
+    await verb.result;
+    await until('the image is back', GONE_WITHIN, async () => (await loginImage()) === before);
+    await until('nothing is left', GONE_WITHIN, async () => (await added()) + (await jobs()) === 0);
+  });
 
   describe('with several servers', () => {
     before(async () => {

@@ -5,19 +5,23 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { createConnection } from 'mysql2/promise';
+import { connectionOptions } from '../../src/database/connection-url.ts';
 import { killMigrator } from '../../src/drill/killed-migrator.ts';
+import { NumberedWrites } from '../../src/drill/numbered-writes.ts';
 import { withoutRoom } from '../../src/drill/passing-faults.ts';
 import { eventually } from '../support/haproxy.ts';
 import { startMariadb, testAccounts } from '../support/mariadb.ts';
 import { program } from '../support/programs.ts';
 
 const JOURNALLESS = fileURLToPath(new URL('../fixtures/journalless-migrator.ts', import.meta.url));
+const DEMANDING = fileURLToPath(new URL('../fixtures/demanding-migrator.ts', import.meta.url));
 
 const largestFile = (pid: number): string | undefined =>
   /^Max file size +(\w+)/m.exec(readFileSync(`/proc/${pid}/limits`, 'utf8'))?.[1];
 
 describe('parts of drills', { concurrency: true }, () => {
-  it('a migrator that is killed applies each statement once, and one without a journal is caught', async (t) => {
+  it('a migrator that is killed applies each statement once; one without a journal, or that locks the old version out, is caught', async (t) => {
     const server = await startMariadb();
     t.after(() => server.close());
     const scene = {
@@ -29,6 +33,21 @@ describe('parts of drills', { concurrency: true }, () => {
     assert.deepEqual([kills > 0, wrong], [true, []]);
     const careless = await killMigrator({ ...scene, program: JOURNALLESS });
     assert.match(careless.wrong.join(), /applied more than once/);
+    const demanding = await killMigrator({ ...scene, program: DEMANDING });
+    assert.match(demanding.wrong.join(), /the old version was refused: .*default value/);
+  });
+
+  it('a database that has lost an acknowledged write is caught', async (t) => {
+    const server = await startMariadb();
+    t.after(() => server.close());
+    const url = server.urlOf(testAccounts.migrator);
+    const writes = new NumberedWrites(url);
+    await writes.start();
+    await eventually('some are acknowledged', () => writes.count > 3);
+    await using sql = await createConnection(connectionOptions(url));
+    await sql.query('DELETE FROM holdfast_drill.written WHERE number = 2');
+    assert.deepEqual(await writes.lost(), [2]);
+    await writes.end();
   });
 
   it('a full disk concerns one group of processes, and ends by itself', async (t) => {

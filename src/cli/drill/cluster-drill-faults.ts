@@ -13,6 +13,7 @@ import {
   type KilledContainer,
 } from '../../platform/kubernetes/verbs/kill-container.ts';
 import type { ClusterLoad } from '../load/cluster-load.ts';
+import { badRelease } from './bad-release.ts';
 import { whole } from './drill-application.ts';
 import { databaseHarm, harmsServers, migratorHarm, type ServerProcesses } from './drill-database.ts';
 import {
@@ -56,6 +57,8 @@ export async function clusterHarm(cluster: DrilledCluster, name: DrillName, dril
       return killLedger(cluster, drilled);
     case 'drain-node':
       return drainNode(cluster, drilled);
+    case 'bad-release':
+      return badRelease(cluster, drilled);
     case 'freeze-instance':
       throw new NothingToHarm('no instance on a cluster can be stopped from here');
   }

@@ -42,7 +42,8 @@ export function machineHarm(lock: string, name: DrillName, drilled: Drilled): Ha
     case 'kill-ledger':
       return killLedger(drilled);
     case 'drain-node':
-      throw new NothingToHarm('only a cluster has nodes: name its context with --context');
+    case 'bad-release':
+      throw new NothingToHarm('only a cluster has nodes and images: name its context with --context');
   }
 }
 

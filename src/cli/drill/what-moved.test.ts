@@ -1,20 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InstanceStatus, ServiceStatus, Status } from '../../controller/status.ts';
-import { whatMoved, whatWasLost } from './what-moved.ts';
+import type { Status } from '../../controller/status.ts';
+import { whatWasLost } from './what-moved.ts';
 
-function instance(id: string, incarnation: string, share: number): InstanceStatus {
-  const about = { state: 'ready', pid: 1, address: '', since: 0, failures: 0, failed: false };
-  return { id, incarnation, share, ...about };
-}
-
-function status(service: Partial<ServiceStatus>): Status {
-  const web = { name: 'web', stateful: true, wanted: 2, ready: 2, epoch: 3, instances: [], ...service };
+function status(epoch: number, lostAt?: number): Status {
+  const lost = lostAt === undefined ? {} : { lost: { epoch: lostAt, at: 0, reason: 'died', slots: 16_384 } };
   return {
     name: 'shop',
     url: null,
     state: 'ready',
-    services: [web],
+    services: [{ name: 'login', stateful: true, wanted: 2, ready: 2, instances: [], epoch, ...lost }],
     database: { topology: 'none', state: 'none' },
     migrations: { state: 'none', applied: 0, pending: 0 },
     router: { state: 'ready' },
@@ -22,22 +17,10 @@ function status(service: Partial<ServiceStatus>): Status {
   };
 }
 
-test('what moved is told by instance, with the users that it has', () => {
-  const before = status({ instances: [instance('web-1', 'a', 0.5), instance('web-2', 'b', 0.5)] });
-  const after = status({ instances: [instance('web-1', 'c', 0.5), instance('web-3', 'd', 0.5)] });
-  assert.deepEqual(whatMoved(before, before), []);
-  assert.deepEqual(whatMoved(before, after), [
-    'web-1 was replaced',
-    'web-3 is new; it has 50 % of the users, after 0 %',
-    'web-2 has ended',
+test('sessions that the application says to have lost during a drill are caught, and no earlier ones', () => {
+  assert.deepEqual(whatWasLost(status(4), status(7, 5)), [
+    'login: the sessions of 25 % of its users, since nobody else had them',
   ]);
-});
-
-test('sessions that the application says are lost count when that is news', () => {
-  const lost = { epoch: 3, at: 0, reason: '', slots: 16_384 };
-  assert.deepEqual(whatWasLost(status({}), status({ epoch: 5, lost })), []);
-  assert.match(
-    String(whatWasLost(status({}), status({ epoch: 5, lost: { ...lost, epoch: 4 } }))),
-    /25 % of its users/,
-  );
+  assert.deepEqual(whatWasLost(status(4, 4), status(7, 4)), []);
+  assert.deepEqual(whatWasLost(status(4), status(7)), []);
 });
