@@ -102,6 +102,11 @@ describe('capacity and drill on a cluster', () => {
     return valueAt(object?.spec, 'services', 'login', 'image');
   };
 
+  const scaleDown = async (): Promise<unknown> => {
+    const scaler = await app.get(RESOURCE_TYPES.HorizontalPodAutoscaler, 'community-community');
+    return valueAt(scaler, 'spec', 'behavior', 'scaleDown', 'selectPolicy');
+  };
+
   it('drill bad-release sees the release rolled back, and leaves the App as it was', async () => {
     const before = await loginImage();
     const { code, stdout, stderr } = await run('drill', 'bad-release', '--calm', '2s');
@@ -110,13 +115,19 @@ describe('capacity and drill on a cluster', () => {
     assert.equal(await loginImage(), before);
   });
 
-  it('a bad release is taken out of the App when its drill is killed', async () => {
+  it('a bad release holds the autoscaler, and is taken out of the App when its drill is killed', async () => {
+    await app.apply(({ services }) => (services.community.instances = { min: 2, max: 3, cpu: '70%' }));
+    await app.ready();
     const before = await loginImage();
     const verb = folder.start(onCluster(['drill', 'bad-release', '--calm', '1s']), VERB_TIMEOUT);
     await until('it is released', VERB_TIMEOUT, async () => (await loginImage()) !== before);
+    await until('the autoscaler holds', GONE_WITHIN, async () => (await scaleDown()) === 'Disabled');
     verb.signal('SIGKILL');
     await verb.result;
     await until('the image is back', GONE_WITHIN, async () => (await loginImage()) === before);
+    await until('the autoscaler is free', GONE_WITHIN, async () => (await scaleDown()) === undefined);
+    await app.apply(({ services }) => (services.community.instances = { min: 2, max: 3 }));
+    await app.ready();
     await until('nothing is left', GONE_WITHIN, async () => (await added()) + (await jobs()) === 0);
   });
 
