@@ -97,9 +97,10 @@ describe('capacity and drill on a cluster', () => {
     'drain-node',
   ].forEach(losesNothing);
 
-  const loginImage = async (): Promise<unknown> => {
+  /** Of services with the same `health.start` the drill takes the first by name. */
+  const releasedImage = async (): Promise<unknown> => {
     const object = await app.get<AppObject>(RESOURCE_TYPES.App, 'community');
-    return valueAt(object?.spec, 'services', 'login', 'image');
+    return valueAt(object?.spec, 'services', 'community', 'image');
   };
 
   const scaleDown = async (): Promise<unknown> => {
@@ -108,23 +109,24 @@ describe('capacity and drill on a cluster', () => {
   };
 
   it('drill bad-release sees the release rolled back, and leaves the App as it was', async () => {
-    const before = await loginImage();
+    const before = await releasedImage();
     const { code, stdout, stderr } = await run('drill', 'bad-release', '--calm', '2s');
     assert.equal(code, 0, stdout + stderr);
-    assert.match(stdout, /the release of login was rolled back after \d+ s/);
-    assert.equal(await loginImage(), before);
+    assert.match(stdout, /the release of community was rolled back after \d+ s/);
+    assert.doesNotMatch(stdout, /is new/, 'no pod of it is left');
+    assert.equal(await releasedImage(), before);
   });
 
   it('a bad release holds the autoscaler, and is taken out of the App when its drill is killed', async () => {
     await app.apply(({ services }) => (services.community.instances = { min: 2, max: 3, cpu: '70%' }));
     await app.ready();
-    const before = await loginImage();
+    const before = await releasedImage();
     const verb = folder.start(onCluster(['drill', 'bad-release', '--calm', '1s']), VERB_TIMEOUT);
-    await until('it is released', VERB_TIMEOUT, async () => (await loginImage()) !== before);
+    await until('it is released', VERB_TIMEOUT, async () => (await releasedImage()) !== before);
     await until('the autoscaler holds', GONE_WITHIN, async () => (await scaleDown()) === 'Disabled');
     verb.signal('SIGKILL');
     await verb.result;
-    await until('the image is back', GONE_WITHIN, async () => (await loginImage()) === before);
+    await until('the image is back', GONE_WITHIN, async () => (await releasedImage()) === before);
     await until('the autoscaler is free', GONE_WITHIN, async () => (await scaleDown()) === undefined);
     await app.apply(({ services }) => (services.community.instances = { min: 2, max: 3 }));
     await app.ready();

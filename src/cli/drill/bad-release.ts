@@ -6,7 +6,7 @@ import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { changeApp, readApp } from '../../platform/kubernetes/verbs/app-access.ts';
 import { appCondition, readinessOf } from '../../platform/kubernetes/verbs/readiness.ts';
 import { withImages } from '../../platform/kubernetes/verbs/releases.ts';
-import { NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
+import { instancesOf, NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
 import { undoneBy } from './lease.ts';
 
 const TAG = 'holdfast-drill-does-not-exist';
@@ -49,6 +49,8 @@ export function badRelease({ client, app, namespace }: Place, drilled: Drilled):
         ? problem
         : `the App still has the drill's image: holdfast release ${name}=${image}`;
     },
+    // The pod that never started has gone.
+    isNoticed: (status) => instancesOf(status).every(({ state }) => state === 'ready'),
     found,
   };
 }
