@@ -17,7 +17,7 @@ import { connectionOptions, connectionUrl, parseConnectionUrl } from '../databas
 import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import { leaveDatabase } from '../load/leave-database.ts';
-import { OldVersion } from './old-version.ts';
+import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
 import { requireFreeSchema } from './writes.ts';
 
 const STEPS = Array.from({ length: 30 }, (_, index) => index + 1);
@@ -27,7 +27,8 @@ const KILLED_AFTER = [1, 5, 10, 15, 20];
 const STEP_TIME = 20;
 const LOOK_INTERVAL = 10;
 const RUN_TIMEOUT = 120_000;
-const NO_SUCH_TABLE = 1146;
+/** Of a look that meets a change of the table: more than there are of those. */
+const MOST_TRIES = 2 * STEPS.length;
 
 export interface MigratorScene {
   /** Of an account that may make the schema. */
@@ -127,7 +128,7 @@ async function runUntil(
   };
 }
 
-async function appliedSteps(sql: Connection): Promise<number[]> {
+async function appliedSteps(sql: Connection, tries = MOST_TRIES): Promise<number[]> {
   try {
     const [rows] = await sql.query<RowDataPacket[]>({
       sql: `SELECT step FROM ${DRILL_SCHEMA}.applied WHERE step > 0`,
@@ -136,7 +137,9 @@ async function appliedSteps(sql: Connection): Promise<number[]> {
     return rows.map((row) => Number(row['step']));
   } catch (error) {
     if (errorNumber(error) === NO_SUCH_TABLE) return [];
-    throw error;
+    if (errorNumber(error) !== DEADLOCK || tries === 1) throw error;
+    await sleep(LOOK_INTERVAL);
+    return appliedSteps(sql, tries - 1);
   }
 }
 

@@ -12,9 +12,9 @@ const STATEMENTS = [
   `INSERT INTO ${DRILL_SCHEMA}.applied (step) VALUES (0)`,
   `SELECT id, step FROM ${DRILL_SCHEMA}.applied ORDER BY id DESC LIMIT 1`,
 ];
-const NO_SUCH_TABLE = 1146;
+export const NO_SUCH_TABLE = 1146;
 /** "Try again", which Galera says to whoever meets a change of the schema. */
-const DEADLOCK = 1213;
+export const DEADLOCK = 1213;
 
 export class OldVersion {
   readonly #url: string;

@@ -74,7 +74,7 @@ for (const topology of ['replication', 'galera'])
   test(`with ${topology} the drills of several servers lose nothing that was acknowledged`, async () => {
     await using app = await AppFolder.create(SEVERAL.replace('replication', topology));
     await app.must('up', '--detach');
-    for (const name of ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers']) {
+    for (const name of ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'kill-migrator']) {
       const { code, drills, output } = await drill(app, name);
       assert.equal(code, 0, output);
       if (name.endsWith('primary')) assert.match(String(drills[0]?.moved), /takes the writes, after/);
