@@ -12,7 +12,7 @@ import {
   type Prepared,
   type SettingsStore,
 } from '../platform/platform.ts';
-import { describeStep, partOf, type AdmitStep, type MachineStep } from '../platform/step.ts';
+import { describeStep, partOf, type AdmitStep, type MachineStep, type ScaleStep } from '../platform/step.ts';
 import type { Explanation, UserQuestion } from '../routing/explain.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import { closedWay } from './contract.ts';
@@ -23,7 +23,8 @@ import { withUsers } from './known-users.ts';
 import { LoadScaling } from './load-scaling.ts';
 import { PartsAtWork } from './parts-at-work.ts';
 import { Pause } from './pause.ts';
-import { isSettled, MACHINE_PHASES, plan, type NamedPhasePlan } from './plan.ts';
+import { isSettled, MACHINE_PHASES, type NamedPhasePlan } from './plan.ts';
+import { planRound } from './round.ts';
 import { statusOf, withPins, type Status } from './status.ts';
 import { Wishes, type MachineDesired } from './wishes.ts';
 
@@ -141,21 +142,27 @@ export class Controller<P extends Prepared> {
   }
 
   async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
-    const seen = await this.#platform.observe(desired.wanted, desired.inForce);
-    const observed = await withUsers(seen, desired, (service) => this.#usersOf(service));
-    for (const event of changesBetween(this.#observed, observed)) this.#tell(event);
-    this.#observed = observed;
-    this.#phases = plan(MACHINE_PHASES, { desired, observed, tables: this.#platform.tables() });
-    this.#scaleByLoad(desired, observed);
-    for (const step of this.#phases.flatMap((phase) => phase.steps)) this.#begin(step, desired);
+    const platform: Pick<Platform<P>, 'observe' | 'tables'> = {
+      observe: async (wanted, inForce) =>
+        withUsers(await this.#platform.observe(wanted, inForce), desired, (service) =>
+          this.#usersOf(service),
+        ),
+      tables: () => this.#platform.tables(),
+    };
+    const round = await planRound(desired, { platform, phases: MACHINE_PHASES, scaling: this.#scaling });
+    for (const event of changesBetween(this.#observed, round.observed)) this.#tell(event);
+    this.#observed = round.observed;
+    this.#phases = round.phases;
+    for (const step of round.steps)
+      if (step.kind === 'scale-service') this.#scale(step);
+      else this.#begin(step, desired);
   }
 
-  #scaleByLoad(desired: MachineDesired<P>, observed: Observation): void {
-    for (const [service, { count, reason }] of Object.entries(this.#scaling.follow(desired, observed))) {
-      this.#emit(service, 'step', describeStep({ kind: 'scale-service', service, count, reason }));
-      // The round does not wait for this, because a new file may be being prepared, which takes a while.
-      void this.wishes.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
-    }
+  /** The round does not wait for this, because a new file may be being prepared, which takes a while. */
+  #scale(step: ScaleStep): void {
+    const { service, count } = step;
+    this.#emit(service, 'step', describeStep(step));
+    void this.wishes.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
   }
 
   /** Starts a step, unless one of the same part is under way or has just failed. */

@@ -1,7 +1,6 @@
 /**
- * One round for one application of a cluster: look, plan, carry out. It begins from nothing but what is
- * kept in the cluster, so it can end anywhere and be repeated by anybody; done again without a change it
- * does nothing.
+ * Runs one round for one application of a cluster, and carries its steps out one after the other. It uses only what is stored
+ * in the cluster, so it can end anywhere, and any controller can repeat it. Without a change it does nothing.
  */
 import { defined } from '../app/defined.ts';
 import { UserError } from '../app/failure.ts';
@@ -19,7 +18,8 @@ import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import type { Desired } from './desired.ts';
 import type { LoadScaling } from './load-scaling.ts';
-import { CLUSTER_PHASES, plan } from './plan.ts';
+import { CLUSTER_PHASES } from './plan.ts';
+import { planRound } from './round.ts';
 import type { SideFacts } from './side-conditions.ts';
 import { statusOf, type Status } from './status.ts';
 
@@ -74,21 +74,14 @@ export interface RoundResult extends SideFacts {
 
 /** @throws what the platform throws when a step does not work: the round is to be repeated */
 export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promise<RoundResult> {
-  const { platform, store } = input;
+  const { platform, store, scaling } = input;
   const settings = await store.load();
   const { desired, ...wrong } = prepared(input, settings);
   const known = { ...wrong, ...defined({ refused: settings.refused }) };
   if (desired === undefined) return { leaving: false, awaitsRouters: false, ...known };
-  const observed = await platform.observe(desired.wanted, desired.inForce);
-  const tables = platform.tables();
-  const phases = plan(CLUSTER_PHASES, { desired, observed, tables });
-  const history = (service: string): readonly TableChange[] => platform.history(service);
-  const status = statusOf({ desired, observed, phases, tables, history, atWork: false });
-  const scaled = Object.entries(input.scaling.follow(desired, observed));
-  const steps = [
-    ...phases.flatMap((phase) => phase.steps),
-    ...scaled.map(([service, advice]) => ({ kind: 'scale-service', service, ...advice }) as const),
-  ];
+  const round = await planRound(desired, { platform, phases: CLUSTER_PHASES, scaling });
+  const { observed, steps } = round;
+  const status = statusOf({ ...round, history: (service) => platform.history(service), atWork: false });
   const denied = await carryOut(steps, { ...input, settings, desired });
   const isWrong = known.problem !== undefined || known.refused !== undefined;
   return {

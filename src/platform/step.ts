@@ -102,13 +102,15 @@ export type ObjectStep =
       readonly service: string;
       readonly ranks: Readonly<Record<string, number | null>>;
     }
-  /** Asks for another number of instances, as `scale` does. */
-  | {
-      readonly kind: 'scale-service';
-      readonly service: string;
-      readonly count: number;
-      readonly reason: string;
-    };
+  | ScaleStep;
+
+/** Asks for another number of instances, as `scale` does. */
+export interface ScaleStep {
+  readonly kind: 'scale-service';
+  readonly service: string;
+  readonly count: number;
+  readonly reason: string;
+}
 
 export type MachineStep = SharedStep | ProcessStep | SessionStep;
 export type ClusterStep = SharedStep | ObjectStep | SessionStep;

@@ -1,0 +1,38 @@
+/**
+ * One round, on a machine, on a cluster and in the simulation: observe, plan the phases, follow the load. It depends only on what
+ * is wanted and what it observes. The caller carries the steps out in the way of its platform.
+ */
+import type { Platform, Prepared } from '../platform/platform.ts';
+import type { ScaleStep, Step } from '../platform/step.ts';
+import type { Desired } from './desired.ts';
+import type { LoadScaling } from './load-scaling.ts';
+import type { PhaseInput } from './phase.ts';
+import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
+
+export interface RoundParts<P extends Prepared, S extends Step> {
+  readonly platform: Pick<Platform<P>, 'observe' | 'tables'>;
+  readonly phases: readonly Phase<S>[];
+  /** Kept from round to round. */
+  readonly scaling: LoadScaling;
+}
+
+export interface Round<S extends Step> extends PhaseInput {
+  readonly phases: readonly NamedPhasePlan<S>[];
+  /** All that are due, in their order. */
+  readonly steps: readonly (S | ScaleStep)[];
+}
+
+export async function planRound<P extends Prepared, S extends Step>(
+  desired: Desired & { readonly wanted: P; readonly inForce?: P },
+  { platform, phases: all, scaling }: RoundParts<P, S>,
+): Promise<Round<S>> {
+  const observed = await platform.observe(desired.wanted, desired.inForce);
+  const input = { desired, observed, tables: platform.tables() };
+  const phases = plan(all, input);
+  const scaled = Object.entries(scaling.follow(desired, observed)).map(([service, advice]): ScaleStep => ({
+    kind: 'scale-service',
+    service,
+    ...advice,
+  }));
+  return { ...input, phases, steps: [...phases.flatMap((phase) => phase.steps), ...scaled] };
+}
