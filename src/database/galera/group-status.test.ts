@@ -38,6 +38,18 @@ test('a lost majority, collisions and a slow server are told apart', () => {
   assert.equal(trouble(later, later, 1_000), undefined, 'what was is over');
 });
 
+test('one long pause is told by the server that asked for it, also if it began just before a look', () => {
+  const paused = (ms: number, requested: string): GroupStatus =>
+    status({
+      wsrep_flow_control_sent: '1',
+      wsrep_flow_control_paused_ns: `${ms}000000`,
+      wsrep_flow_control_requested: requested,
+    });
+  assert.equal(trouble(status(), paused(50, 'true'), 2_000), undefined);
+  assert.match(trouble(paused(50, 'true'), paused(1_500, 'false'), 2_000) ?? '', /flow control/);
+  assert.equal(trouble(paused(50, 'false'), paused(1_500, 'false'), 2_000), undefined, 'another one asked');
+});
+
 test('a server that does not tell the position of its data has that of its last commit', () => {
   assert.equal(status({ wsrep_se_checkpoint: `${WELL.wsrep_cluster_state_uuid}:16` }).kept?.seqno, 16);
   assert.equal(status().kept?.seqno, 17);

@@ -21,6 +21,8 @@ export interface GroupStatus {
   readonly pauses: number;
   readonly pausedFor: number;
   readonly conflicts: number;
+  /** It has asked the others to wait, and they still do. One such pause may last through many looks. */
+  readonly isPausing: boolean;
 }
 
 /** @param values of `SHOW GLOBAL STATUS LIKE 'wsrep%'` by name */
@@ -42,6 +44,7 @@ export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
     pauses: Number(text('flow_control_sent')),
     pausedFor: Number(text('flow_control_paused_ns')) / 1_000_000,
     conflicts: Number(text('local_cert_failures')) + Number(text('local_bf_aborts')),
+    isPausing: text('flow_control_requested') === 'true',
   };
 }
 
@@ -57,7 +60,8 @@ export function trouble(before: GroupStatus, now: GroupStatus, during: number): 
       'transactions were undone because another server had changed the same rows (error 1213): ' +
       'write at DATABASE_URL only, and repeat them'
     );
-  if (now.pauses > before.pauses && now.pausedFor - before.pausedFor > MUCH * during)
+  const hasPaused = before.isPausing || now.pauses > before.pauses;
+  if (hasPaused && now.pausedFor - before.pausedFor > MUCH * during)
     return 'it applies writes slower than they come, and all writes wait for it (flow control)';
   return undefined;
 }
