@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
-import type { Job, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
+import type { AppObject, Job, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { PaymentLoad } from '../example/payment-load.ts';
 import { logIn, SessionLoad } from '../example/session-load.ts';
 import { BETWEEN, CHANGED_CODE, codeOfBoth, RELEASE_FILES } from '../example/version-before.ts';
@@ -24,6 +24,7 @@ import {
 import { loadWithFile } from './support/more-tags.ts';
 import { killIn } from './support/pod-processes.ts';
 import { PodHistory } from './support/pod-history.ts';
+import { onCluster, shopFolder } from './support/shop-folder.ts';
 
 /** Long enough for a pod to be ended in its middle. */
 const SLOW = 8;
@@ -102,6 +103,20 @@ describe('migrations on a cluster', () => {
     } finally {
       await load.end();
     }
+  });
+
+  it('names a Job that has no image, and lets `migrate run` replace it after the file is corrected', async () => {
+    await app.apply((spec) => (spec.migrations = { path: './migrations', image: 'localhost/mistyped:1' }));
+    await app.until('the App says why', READY_WITHIN, async () => {
+      const object = await app.get<AppObject>(RESOURCE_TYPES.App, 'community');
+      return /can't start .*mistyped.*holdfast migrate run/.test(JSON.stringify(object?.status));
+    });
+    await add('corrected', { 'V8.1__towns.sql': 'CREATE TABLE towns (id INT PRIMARY KEY);\n' });
+    await using folder = await shopFolder(holdfast.cluster);
+    const { code, stdout, stderr } = await onCluster(folder, app.namespace, ['migrate', 'run']);
+    assert.equal(code, 0, stdout + stderr);
+    await app.ready();
+    assert.deepEqual(await query(app, 'SELECT id FROM towns'), []);
   });
 
   // Alone: an application that starts beside it takes the processors of those whose requests must not fail.

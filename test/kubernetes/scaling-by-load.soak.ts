@@ -40,7 +40,7 @@ describe('instances that follow the load of a cluster', () => {
     return ((app?.status as Status | undefined)?.services ?? []).map((service) => service.ready);
   };
 
-  it('more users and more requests than the instances are to have bring more instances', async () => {
+  it('more users and more requests than the instances are to have bring more instances', async (t) => {
     const metadata = { namespace: space.name, name: NAME };
     await holdfast.client.apply({
       apiVersion: 'holdfast.dev/v1alpha1',
@@ -53,6 +53,7 @@ describe('instances that follow the load of a cluster', () => {
     const ref = { namespace: space.name, name: `${NAME}-router` };
     const { spec } = (await holdfast.client.get<Service>(RESOURCE_TYPES.Service, ref)) ?? assert.fail();
     const host = spec.clusterIP;
+    const began = performance.now();
     for (const user of Array.from({ length: 15 }, (_, index) => `user-${index}`)) {
       const { status } = await askAs(80, user, { host, path: '/append?n=1', method: 'POST' });
       assert.equal(status, 200);
@@ -61,6 +62,7 @@ describe('instances that follow the load of a cluster', () => {
     const load = new Load(80, ['anybody'], { host, path: '/ready' });
     try {
       await until('there are two of each', WITHIN, async () => String(await ready()) === '2,2,2');
+      t.diagnostic(`all three new instances were ready after ${Math.round(performance.now() - began)} ms`);
     } finally {
       await load.end();
     }
