@@ -203,6 +203,10 @@ test('the primary ends with a change of the schema that nobody has acknowledged,
   const answer = async (sql: string): Promise<string> => JSON.stringify((await admin.query(sql))[0]);
   for (let id = 1; id <= 20; id += 1) await migrator.query('INSERT INTO written VALUES (?)', [id]);
   const replicas = others(database, lease);
+  // Only one write gets into the log behind one that waits. A heartbeat on a new connection must not take that place.
+  await admin.query(
+    "SET STATEMENT sql_log_bin = 0 FOR ALTER USER 'holdfast-heartbeat'@'127.0.0.1' ACCOUNT LOCK",
+  );
   await Promise.all(replicas.map((id) => end(database, id)));
   await until(
     () => 'a heartbeat waits',
