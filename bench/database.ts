@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
+import { defined } from '../src/app/defined.ts';
 import { connectionOptions } from '../src/database/connection-url.ts';
 import { WriteAddress } from '../test/database/clients/write-address.ts';
 import type { Differences } from '../test/database/placed.ts';
@@ -19,7 +20,7 @@ import { writeCosts } from './write-cost.ts';
 const TIMES = 5;
 const CLIENTS = 8;
 const FROZEN = 8_000;
-const GOALS = { killed: 2, frozen: 6, 'cut-off': 6, switchover: 0.5 };
+const GOALS = { killed: 2, frozen: 6, 'cut-off': 6, switchover: 0.5, 'two-killed': undefined };
 
 export const database: Bench = {
   title: 'a primary that is killed, frozen, cut off or replaced, and what its standby costs',
@@ -85,7 +86,7 @@ async function pausesOf(
     name: `${title}.${name}`,
     value: median(found),
     unit: 's',
-    goal: GOALS[name],
+    ...defined({ goal: GOALS[name] }),
     about: `longest pause of ${CLIENTS} clients that write, median, ${spread(found)}`,
   };
 }
@@ -111,6 +112,11 @@ async function measure(title: string, differences: Differences, progress: Progre
   await pauses('switchover', async () => {
     const lease = await servers.lease();
     await servers.store.change(lease, { wanted: lease.standby?.id ?? null });
+  });
+  await pauses('two-killed', async () => {
+    await servers.complete();
+    const { primary: first, standby } = await servers.healthy();
+    for (const id of [first, standby?.id]) process.kill(servers.serverOf(id ?? ''), 'SIGKILL');
   });
   await servers.complete();
   await using proxy = await WriteAddress.open(servers, { from: '127.0.0.2' });

@@ -4,10 +4,26 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { RowDataPacket } from 'mysql2/promise';
+import { connected } from './connected.ts';
 import { Machines } from './machines.ts';
+import type { ReplicatedDatabase } from './replicated.ts';
 import { SlowNetwork } from './slow-network.ts';
 import { keepsWrites } from './under-writes.ts';
 import { until } from './verb.ts';
+
+/** A former Galera writer whose commits hang is ended on its way there. The next fault would then be the second of two at once. */
+function isReadOnly(database: ReplicatedDatabase, id: string): Promise<void> {
+  const ask = async (): Promise<boolean> => {
+    await using connection = await connected(database, id);
+    const [[row]] = await connection.query<RowDataPacket[]>('SELECT @@read_only + 0 AS refuses');
+    return Number(row?.['refuses']) === 1;
+  };
+  return until(
+    () => `${id} is read-only: ${database.told()}`,
+    () => ask().catch(() => false),
+  );
+}
 
 for (const [topology, differences] of [
   ['replication', {}],
@@ -28,6 +44,7 @@ for (const [topology, differences] of [
           t.diagnostic(`writes went on after ${Math.round(await writers.goOn())} ms`);
           assert.notEqual((await database.changed(epoch)).primary, primary);
           await connect(primary ?? '', true);
+          await isReadOnly(database, primary ?? '');
         }
         await database.complete();
         const id = (await database.healthy()).standby?.id ?? '';

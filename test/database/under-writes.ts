@@ -26,6 +26,8 @@ export async function underWrites(work: WorkUnderWrites, differences: Difference
  */
 export function keepsWrites(work: WorkUnderWrites, differences: Differences = {}): Promise<void> {
   return underWrites(async (database, writers) => {
+    // A copy for the third server may end connections, and faults need a server to strike.
+    await database.complete();
     await asMigrator(database, (migrator) => AddressClients.prepare(migrator));
     await using address = await WriteAddress.open(database, { from: '127.0.0.2' });
     await using clients = new AddressClients(address.url, address.url);
