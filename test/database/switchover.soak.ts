@@ -49,6 +49,8 @@ async function handOver(database: ReplicatedDatabase): Promise<void> {
 async function contradictions(t: TestContext, differences: Differences): Promise<string[]> {
   await using database = await ReplicatedDatabase.create(3, differences);
   await begin(database);
+  // A Galera server that gives the third one a copy is not in step, and is refused.
+  await database.complete();
   await asMigrator(database, (migrator) => AddressClients.prepare(migrator));
   await using writes = await WriteAddress.open(database, { from: '127.0.0.2' });
   // It notices later than the other one.

@@ -114,7 +114,9 @@ async function followed(store: LeaseStore, to: string, interrupted: AbortSignal)
     const lease = await store.read(interrupted);
     if (lease.primary === to && lease.state === 'active') return lease;
     if (lease.wanted !== to && lease.state === 'active')
-      throw new OperationError(`${to} can't take over: it does not answer. See: holdfast logs ${to}`);
+      throw new OperationError(
+        `${to} can't take over: it does not answer, or is not in step. See: holdfast database status`,
+      );
     if (limit.aborted)
       throw new OperationError(`${to} has not taken over in time; ${lease.primary ?? ''} goes on`);
     await sleep(LOOK_INTERVAL);

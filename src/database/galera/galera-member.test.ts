@@ -14,9 +14,38 @@ const SYNCED = {
 };
 const ROWS = Object.entries(SYNCED).map(([name, Value]) => ({ Variable_name: `wsrep_${name}`, Value }));
 
+const done = async (): Promise<boolean> => true;
+const PROMOTING: Lease = { ...NO_LEASE, primary: 'a', state: 'promoting', position: `${UUID}:17` };
+
+interface Surroundings {
+  readonly lease: () => Lease;
+  readonly run: (...statements: string[]) => Promise<void>;
+  readonly clock: () => number;
+  readonly kill?: () => void;
+}
+
+/** The member `a`, which begins the cluster. Its server always says that it is in step. */
+function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
+  const session = { run, rows: async () => ROWS, close: () => undefined };
+  const keeper = { follow: done, change: done, insist: done };
+  return new GaleraMember({
+    self: { id: 'a' },
+    others: [],
+    order: ['a'],
+    keeper: Object.defineProperty(keeper, 'lease', { get: lease }),
+    server: {
+      position: async () => ({ uuid: UUID, seqno: 17 }),
+      hasHistory: done,
+      run: done,
+      process: { isRunning: true, kill, connect: async () => session },
+    },
+    clock,
+    log: () => undefined,
+  } as unknown as GaleraMemberParts);
+}
+
 test('a writer that had to wait until the cluster left the last one out keeps the clients that it has let in', async () => {
   const over = new AbortController();
-  const lease: Lease = { ...NO_LEASE, primary: 'a', state: 'promoting', position: `${UUID}:17` };
   const answers: boolean[] = [];
   let now = 0;
   const run = async (...statements: string[]): Promise<void> => {
@@ -28,21 +57,25 @@ test('a writer that had to wait until the cluster left the last one out keeps th
     answers.push(member.takesWrites);
     over.abort();
   };
-  const done = async (): Promise<boolean> => true;
-  const member = new GaleraMember({
-    self: { id: 'a' },
-    others: [],
-    order: ['a'],
-    keeper: { lease, follow: done, change: done, insist: done },
-    server: {
-      position: async () => ({ uuid: UUID, seqno: 17 }),
-      hasHistory: done,
-      run: done,
-      process: { isRunning: true, connect: async () => ({ run, rows: async () => ROWS }) },
-    },
-    clock: () => now,
-    log: () => undefined,
-  } as unknown as GaleraMemberParts);
+  const member = memberWith({ lease: () => PROMOTING, run, clock: () => now });
   await member.run(AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]));
   assert.deepEqual(answers, [true, true]);
+});
+
+test('a writer whose server hangs while another one takes over ends that server', async () => {
+  const over = new AbortController();
+  let [lease, now, unanswered, isKilled] = [PROMOTING, 0, 0, false];
+  const run = async (...statements: string[]): Promise<void> => {
+    if (lease.primary === 'a' && !statements.some((sql) => sql.startsWith('FLUSH'))) return;
+    lease = { ...lease, primary: 'b', epoch: 2 };
+    now += 5_000;
+    if ((unanswered += 1) > 5) over.abort();
+    throw Object.assign(new Error('no answer within 5000 ms'), { fatal: true });
+  };
+  const kill = (): void => {
+    isKilled = true;
+    over.abort();
+  };
+  await memberWith({ lease: () => lease, run, clock: () => now, kill }).run(over.signal);
+  assert.ok(isKilled);
 });

@@ -56,7 +56,15 @@ export class WriterDuty {
 
   /** It has stood still. Its server may be back in the cluster before it hears that another one has taken over. */
   async wake(lease: Lease, { session }: Running): Promise<void> {
-    await session.run(CATCH_UP);
+    const { self, server, log } = this.#parts;
+    // Also when it was replaced: to make it read-only while it still joins could stop all writes.
+    await session.run(CATCH_UP).catch((error: unknown) => {
+      if (lease.primary !== self.id && (error as { fatal?: unknown }).fatal === true) {
+        log(`ends its server: it was replaced, and does not catch up (${messageOf(error)})`);
+        server.process.kill();
+      }
+      throw error;
+    });
     this.isOpen = await this.#isOnlyOne(lease);
   }
 
