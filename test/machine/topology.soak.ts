@@ -5,6 +5,8 @@ import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
+import { FileLeaseStore } from '../../src/database/replication/file-lease-store.ts';
+import { leaseFolder } from '../../src/platform/machine/state-folder.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
@@ -132,6 +134,19 @@ test('fewer servers never leave the latest data behind, and a service that is go
     async () => ['database', 'database-2', 'database-3'].every(isReplaced) && isWhole(),
   );
   assert.equal((await ask(app, 'SELECT id FROM item')).length, 1);
+});
+
+test('after `down` and `up` the same server is the primary, and none needs a new copy', async () => {
+  await using app = await AppFolder.create(file('topology: replication'));
+  const isSafe = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
+  for (let turn = 0; turn < 6; turn += 1) {
+    await app.must('up', '--detach');
+    await eventually('there is a standby', isSafe);
+    const { members = [] } = (await app.status()).database;
+    assert.equal(members.find(({ role }) => role === 'primary')?.id, 'database');
+    await app.must('down');
+    assert.equal((await new FileLeaseStore(leaseFolder(app.state)).read()).standby, null);
+  }
 });
 
 test('a single server that runs gets the memory that its file says', async () => {

@@ -8,7 +8,7 @@ import { defined } from '../../app/defined.ts';
 import { OperationError } from '../../app/failure.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
-import type { Lease } from '../../database/replication/lease.ts';
+import { topologyOf, type Lease } from '../../database/replication/lease.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
 import { nextToReplace } from '../../database/replication/next-to-replace.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
@@ -153,14 +153,28 @@ export class MachineMembers {
     if (!this.isRunning) return;
     const { table, state } = this.#parts;
     const running = table.all().filter(({ id }) => this.#isAgent(id));
-    const { primary } = await new FileLeaseStore(leaseFolder(state)).read();
-    const isPrimary = (id: string): boolean => id === primary;
-    const groups = [
-      running.filter(({ id }) => id === DATABASE_PROXY),
-      running.filter(({ id }) => id !== DATABASE_PROXY && !isPrimary(id)),
-      running.filter(({ id }) => isPrimary(id)),
-    ];
-    for (const group of groups) await Promise.all(group.map(({ id }) => this.#end(id, hurry)));
+    const store = new FileLeaseStore(leaseFolder(state));
+    const { primary } = await store.read();
+    const end = (isDue: (id: string) => boolean): Promise<unknown> =>
+      Promise.all(running.filter(({ id }) => isDue(id)).map(({ id }) => this.#end(id, hurry)));
+    await end((id) => id === DATABASE_PROXY);
+    await end((id) => id !== DATABASE_PROXY && id !== primary);
+    await this.#forgetStandby(store);
+    await end((id) => id === primary);
+  }
+
+  /**
+   * A standby that has ended would take over at the next start if the lease still named it. It lacks the primary's last heartbeat, so
+   * the primary would then need a new copy of the data. It stays named when the primary does not work.
+   */
+  async #forgetStandby(store: FileLeaseStore): Promise<void> {
+    for (;;) {
+      const lease = await store.read();
+      const { primary, standby, state } = lease;
+      if (standby === null || this.#isAgent(standby.id) || topologyOf(lease) !== 'replication') return;
+      if (primary === null || state !== 'active' || !this.#isAgent(primary)) return;
+      if ((await store.change(lease, { standby: null })).isDone) return;
+    }
   }
 
   #isAgent(id: string): boolean {
