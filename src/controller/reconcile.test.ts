@@ -382,28 +382,56 @@ test('a controller that puts a release in force before its migrations are applie
   );
 });
 
-/** The plan does not see that an object is a Secret; it is written all the same. */
-const forgetsSecrets: Variant = (platform) => ({
-  prepare: (app) => platform.prepare(app),
-  observe: async (wanted, inForce) => {
-    const seen = await platform.observe(wanted, inForce);
-    const objects = (seen.objects ?? []).map((one) =>
-      one.kind === 'Secret' ? { ...one, kind: 'Hidden' } : one,
-    );
-    return { ...seen, objects };
-  },
-  confirm: () => platform.confirm(),
-  apply: (step, wanted, inForce) =>
-    platform.apply(
-      'object' in step && step.object === 'Hidden' ? { ...step, object: 'Secret' } : step,
-      wanted,
-      inForce,
-    ),
-  tables: () => platform.tables(),
-  history: (service) => platform.history(service),
-});
+/** The plan does not see that an object is a Secret. It is written once the Deployment of login was made and started. */
+function forgetsSecrets(): Variant {
+  let writes = 0;
+  return (platform) => ({
+    prepare: (app) => platform.prepare(app),
+    observe: async (wanted, inForce) => {
+      const seen = await platform.observe(wanted, inForce);
+      const objects = (seen.objects ?? []).map((one) =>
+        one.kind === 'Secret' ? { ...one, kind: 'Hidden' } : one,
+      );
+      return { ...seen, objects };
+    },
+    confirm: () => platform.confirm(),
+    apply: async (step, wanted, inForce) => {
+      if (step.kind === 'apply-object' && step.object === 'Hidden') {
+        if (writes >= 2) await platform.apply({ ...step, object: 'Secret' }, wanted, inForce);
+        return;
+      }
+      await platform.apply(step, wanted, inForce);
+      if (step.kind === 'apply-object' && step.object === 'Deployment' && step.name === 'shop-login')
+        writes += 1;
+    },
+    tables: () => platform.tables(),
+    history: (service) => platform.history(service),
+  });
+}
 
 test('a controller that makes instances before their Secrets starts them twice', async () => {
-  const twice = await starts({ variant: forgetsSecrets });
+  const twice = await starts({ variant: forgetsSecrets() });
   assert.ok((twice['shop-login'] ?? 0) > 2, JSON.stringify(twice));
+});
+
+test('a write that arrives after its service was removed starts no pod of it', async () => {
+  const simulation = await installed();
+  const [controller = assert.fail()] = simulation.controllers;
+  const extra = (kind: 'Deployment' | 'Pod'): number =>
+    simulation.api.all(kind).filter(({ metadata }) => metadata.name.startsWith('shop-extra')).length;
+  simulation.release({ ...FIRST, number: 2, more: true });
+  // Each write is sent twice: one stays on its way.
+  for (let writes = 0; extra('Deployment') === 0; writes += 1) {
+    assert.ok(writes < MOST_WRITES);
+    controller.catchUp();
+    await controller.round({ network: { atWrite: 0, does: 'late' } });
+    await controller.round({ network: { atWrite: 1, does: 'cut' } });
+  }
+  await released(simulation, { ...FIRST, number: 3 });
+  assert.deepEqual([extra('Deployment'), extra('Pod')], [0, 0]);
+  controller.deliver();
+  simulation.tick();
+  assert.deepEqual([extra('Deployment'), extra('Pod')], [1, 0]);
+  await simulation.settle();
+  assert.equal(extra('Deployment'), 0);
 });

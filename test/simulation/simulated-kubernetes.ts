@@ -152,6 +152,7 @@ export class SimulatedKubernetes {
   }
 
   #roll(deployment: Templated): void {
+    if ('paused' in deployment.spec && deployment.spec.paused === true) return;
     const { replicas = 1, template } = deployment.spec;
     const hash = this.#hashes.get(template) ?? digest(template).slice(0, 8);
     this.#hashes.set(template, hash);

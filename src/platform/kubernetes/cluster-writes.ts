@@ -11,11 +11,11 @@ import type { AppSessions, WrittenTable } from './app-sessions.ts';
 import { OWNED_KINDS, type ClusterView } from './cluster-view.ts';
 import { DatabaseWrites } from './database-writes.ts';
 import { migrationSource } from './objects/application-objects.ts';
-import { manifest, ownerOf, type Manifest } from './objects/manifest.ts';
+import { manifest, ownerOf, type Manifest, type WantedObject } from './objects/manifest.ts';
 import { commandJob, migrationCommand } from './objects/command-job.ts';
 import { migrationJob, type JobExtent } from './objects/migration-job.ts';
 import { ownersData } from './objects/owners-data.ts';
-import { labelsOf, namesOf } from './objects/names.ts';
+import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
 import type { Images } from './objects/pod-parts.ts';
 import { wantedObject, type ClusterPrepared } from './objects/prepared.ts';
 import { DELETION_COST } from './observe/observe-instances.ts';
@@ -97,7 +97,7 @@ export class ClusterWrites {
     const found = wantedObject(wanted, inForce, { kind: object, name });
     if (found === undefined) return;
     const live = this.#live(found.manifest);
-    const next = keepingReplicas(found.manifest, live);
+    const next = live === undefined ? withoutPods(found) : keepingReplicas(found.manifest, live);
     if (await this.#database.replace(next, live)) return;
     // Made by an apply too: a key that was given by a plain create could never be dropped again.
     const precondition = live === undefined ? ABSENT : identityOf(live);
@@ -198,9 +198,20 @@ export class ClusterWrites {
   }
 }
 
+/**
+ * Nothing can fence a write that makes an object. One that arrives late would bring back a service that was removed, with its old
+ * code. So a service's Deployment is made paused and with another mark, and the next round starts it by a write with its identity.
+ */
+function withoutPods({ manifest: next, phase }: WantedObject): Manifest {
+  if (next.kind !== 'Deployment' || phase !== 'services') return next;
+  const annotations = { ...next.metadata.annotations, [ANNOTATIONS.applied]: 'paused' };
+  const spec = { ...(next['spec'] as object), paused: true };
+  return { ...next, metadata: { ...next.metadata, annotations }, spec };
+}
+
 /** An autoscaler's number stays: a number that is no longer named would fall back to 1. */
-function keepingReplicas(next: Manifest, live: KubeObject | undefined): Manifest {
-  if (next.kind !== 'Deployment' || live === undefined) return next;
+function keepingReplicas(next: Manifest, live: KubeObject): Manifest {
+  if (next.kind !== 'Deployment') return next;
   const { replicas } = (live as Deployment).spec;
   return { ...next, spec: { ...defined({ replicas }), ...(next['spec'] as object) } };
 }
