@@ -75,7 +75,7 @@ async function pausesOf(
   const found: number[] = [];
   await using writers = await writing(servers);
   while (found.length < TIMES) {
-    await servers.healthy();
+    await untilWhole(servers);
     await delay(500);
     const mend = await fault();
     found.push((await writers.longestPause(FROZEN)) / 1000);
@@ -89,6 +89,19 @@ async function pausesOf(
     ...defined({ goal: GOALS[name] }),
     about: `longest pause of ${CLIENTS} clients that write, median, ${spread(found)}`,
   };
+}
+
+/** A replaced Galera writer takes part again some seconds later. A fault before that would be the second of two at once. */
+async function untilWhole(servers: ReplicatedDatabase): Promise<void> {
+  await until(
+    () => `one server takes writes, and all others apply them: ${servers.told()}`,
+    async () => {
+      const states = await Promise.all(servers.members.map(({ id }) => servers.stateOf(id)));
+      const replicas = states.filter((state) => state?.role === 'replica' && state.applies === true);
+      return replicas.length === states.length - 1;
+    },
+  );
+  await servers.healthy();
 }
 
 async function measure(title: string, differences: Differences, progress: Progress): Promise<Measurement[]> {
@@ -114,7 +127,6 @@ async function measure(title: string, differences: Differences, progress: Progre
     await servers.store.change(lease, { wanted: lease.standby?.id ?? null });
   });
   await pauses('two-killed', async () => {
-    await servers.complete();
     const { primary: first, standby } = await servers.healthy();
     for (const id of [first, standby?.id]) process.kill(servers.serverOf(id ?? ''), 'SIGKILL');
   });
