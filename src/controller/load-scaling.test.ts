@@ -20,7 +20,11 @@ function instance(template: string, ordinal: number): InstanceObservation {
 }
 
 /** The first other number that three instances without any request are to have, within twice the calm time. */
-function numberAfterCalm(wanted: Desired['wanted'], templates: readonly string[]): number | undefined {
+function numberAfterCalm(
+  wanted: Desired['wanted'],
+  templates: readonly string[],
+  more: Pick<Desired, 'refused'> = {},
+): number | undefined {
   const scaling = new LoadScaling();
   const instances = templates.map(instance);
   for (let at = 0; at <= 2 * CALM; at += 5_000) {
@@ -32,7 +36,7 @@ function numberAfterCalm(wanted: Desired['wanted'], templates: readonly string[]
       migrations: { state: 'none', applied: 0, pending: 0 },
       router: { state: 'ready', since: 0, backends: {} },
     };
-    const change = scaling.follow({ wanted, inForce, scale: { web: 3 } }, observed)['web'];
+    const change = scaling.follow({ wanted, inForce, scale: { web: 3 }, ...more }, observed)['web'];
     if (change !== undefined) return change.count;
   }
   return undefined;
@@ -45,4 +49,9 @@ test('no instance is taken away while a release waits for its migrations, or whi
     undefined,
   );
   assert.equal(numberAfterCalm(inForce, ['new', 'new', 'old']), undefined);
+});
+
+test('a release that was rolled back is over, although it is still wanted', () => {
+  const refused = { ...inForce, templates: { web: 'newer' } };
+  assert.equal(numberAfterCalm(refused, ['new', 'new', 'new'], { refused: 'it did not get ready' }), 1);
 });

@@ -12,15 +12,14 @@ export class LoadScaling {
   follow(desired: Desired, { load, instances }: Observation): Readonly<Record<string, Advice>> {
     const { inForce } = desired;
     if (load === undefined || inForce === undefined) return {};
+    const isAwaited = desired.wanted !== inForce && desired.refused === undefined;
     const services = inForce.app.services.map((service): ScaledService => {
       const own = instances.filter((instance) => instance.service === service.name);
       return {
         service,
         count: instanceCount(service, desired.scale),
         ids: own.map(({ incarnation }) => incarnation),
-        isReleased:
-          desired.wanted !== inForce ||
-          own.some(({ template }) => template !== inForce.templates[service.name]),
+        isReleased: isAwaited || own.some(({ template }) => template !== inForce.templates[service.name]),
       };
     });
     const { memory, changes } = scaleByLoad(this.#memory, load, services);

@@ -115,6 +115,16 @@ test('while a release goes on nobody is taken away, and a number asked for by ha
   assert.equal(at(over + 2 * CALM + LOOK, false, 5), 1);
 });
 
+test('a number that is lowered by hand or by the file stays so while the load allows it', () => {
+  const ids = ['a', 'b'];
+  const instances = new Map(ids.map((id) => [id, { sessions: 10 }]));
+  for (const max of [9, 2]) {
+    const memory: ScalerMemory = { sample: { at: 0, instances }, needs: { login: [{ at: 0, count: 8 }] } };
+    const lowered = { service: service({ min: 1, max, sessions: 100 }), count: 2, ids, isReleased: false };
+    assert.deepEqual(scaleByLoad(memory, { at: LOOK, instances }, [lowered]).changes, {});
+  }
+});
+
 test('over a day of load there are neither too few for long, nor ups and downs, nor more or fewer than the file allows', () => {
   const looks = 86_400_000 / LOOK;
   fc.assert(

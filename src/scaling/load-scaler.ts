@@ -78,7 +78,10 @@ function look(
   });
   // Whoever has asked for this number by hand, or begins to look, has it for as long as it takes to know better.
   const isNews = needs.length === 0 || isReleased || Math.max(...needs.map((need) => need.count)) < count;
-  const kept = needs.filter(({ at }) => now.at - at < CALM);
+  // What was needed earlier keeps instances, and never brings back those that somebody has taken away.
+  const kept = needs
+    .filter(({ at }) => now.at - at < CALM)
+    .map((need) => ({ ...need, count: Math.min(need.count, count) }));
   const all = [...kept, { at: now.at, count: isNews ? Math.max(needed, count) : needed }];
   const most = Math.max(...all.map((need) => need.count));
   return {
