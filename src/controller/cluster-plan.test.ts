@@ -287,6 +287,18 @@ test('before there are fewer instances, those with the fewest users are marked t
   ]);
 });
 
+test('where sessions are handed over, their number marks an instance, since routers keep no pins', () => {
+  const instances = Object.entries({ a: 30, b: 5, c: 20 }).map(([id, sessions]) =>
+    instance(id, {
+      users: 0,
+      session: { isSilent: false, answer: { sessions } } as NonNullable<InstanceObservation['session']>,
+    }),
+  );
+  const seen = { instances, rollouts: { login: SHRINKS, pages: COMPLETE } };
+  const [first] = planned(seen, {}, TABLE_OF_THREE).flatMap((phase) => [...phase.steps]);
+  assert.deepEqual(first, { kind: 'rank-instances', service: 'login', ranks: { a: 30, b: 5, c: 20 } });
+});
+
 test('routers that do not answer hold no scale-down up, and marks go when they have served', () => {
   const unknown = [instance('a'), instance('b'), instance('c')];
   const seen = { instances: unknown, rollouts: { login: SHRINKS, pages: COMPLETE } };

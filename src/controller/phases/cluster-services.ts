@@ -43,12 +43,17 @@ function rankInstances(service: Service, { desired, observed }: PhaseInput): Obj
   if (rollout === undefined || rollout.state === 'absent') return [];
   const staying = observed.instances.filter((i) => i.service === service.name && i.state !== 'leaving');
   const shrinks = instanceCount(service, desired.scale) < rollout.replicas;
-  const isRanked = ({ rank, users }: InstanceObservation): boolean =>
-    shrinks ? rank !== undefined || users === undefined : rank === undefined;
+  const isRanked = (one: InstanceObservation): boolean =>
+    shrinks ? one.rank !== undefined || usersOf(one) === undefined : one.rank === undefined;
   if (staying.every(isRanked)) return [];
   if (!shrinks && rollout.state !== 'complete') return [];
-  const ranks = staying.map(({ id, users }) => [id, shrinks ? (users ?? 0) : null] as const);
+  const ranks = staying.map((one) => [one.id, shrinks ? (usersOf(one) ?? 0) : null] as const);
   return [{ kind: 'rank-instances', service: service.name, ranks: Object.fromEntries(ranks) }];
+}
+
+/** Where sessions are handed over the routers keep no pins, and only the instance knows. */
+function usersOf({ session, users }: InstanceObservation): number | undefined {
+  return session?.answer?.sessions ?? users;
 }
 
 function waitingFor(service: Service, { observed }: PhaseInput): Waiting[] {
