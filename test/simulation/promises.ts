@@ -47,6 +47,8 @@ export class Promises {
   readonly #contracted = new Set<string>();
   #memory: Memory = {};
   #spec: unknown;
+  /** Whether what was refused has been wanted ever since. */
+  #isStillWanted = false;
 
   constructor(api: SimulatedApi, kubernetes: SimulatedKubernetes, names: ReleaseNames) {
     this.#api = api;
@@ -75,6 +77,7 @@ export class Promises {
   /** What a new spec does not need may go. */
   #checkApp({ spec }: Manifest): void {
     this.#spec = spec;
+    this.#isStillWanted &&= digest(spec) === this.#memory.refused?.spec;
     if (this.#memory.inForce === undefined) this.#first.add(this.#names.releaseIn(spec));
     for (const values of this.#secrets.values())
       for (const key of values.keys()) if (!this.#names.needs(spec, key)) values.delete(key);
@@ -152,17 +155,22 @@ export class Promises {
   #checkMemory(memory: Memory): void {
     const { releaseIn } = this.#names;
     if (memory.inForce !== undefined) this.#checkMigrated('the application', releaseIn(memory.inForce));
-    const before = this.#memory.refused;
-    if (before !== undefined && before.spec === digest(this.#spec)) {
-      assert.deepEqual(memory.refused, before, 'what was refused is not refused any more');
-      assert.notEqual(digest(memory.inForce), before.spec, 'what was refused is in force again');
-    }
+    this.#checkRefusal(memory);
     if (memory.accepted !== undefined && digest(memory.accepted) !== digest(this.#memory.accepted ?? null)) {
       const release = releaseIn(memory.accepted);
       assert.ok(this.#ready.has(release), `release ${release} was accepted, and never was ready`);
     }
     if (memory.accepted !== undefined) this.#accepted.add(this.#names.filesOf(releaseIn(memory.accepted)));
     this.#memory = memory;
+  }
+
+  #checkRefusal({ refused, inForce }: Memory): void {
+    const [before, wanted] = [this.#memory.refused, digest(this.#spec)];
+    if (before?.spec === wanted)
+      assert.notEqual(digest(inForce), wanted, 'what was refused is in force again');
+    // Another spec in between ends the refusal, also when its write arrives after the user has gone back.
+    if (this.#isStillWanted) assert.deepEqual(refused, before, 'what was refused is not refused any more');
+    if (refused?.spec !== before?.spec) this.#isStillWanted = refused?.spec === wanted;
   }
 
   #noteReady(): void {
