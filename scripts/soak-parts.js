@@ -3,7 +3,10 @@
 /** For each part where its tests are, and for each count its variable's name and what it is here; see the tests themselves. */
 export const PARTS = {
   app: { 'src/app/': {}, 'src/platform/': {}, 'src/migration/': {} },
-  controller: { 'src/controller/': { RUNS: 5_000, CONTROLLER_FAULTS: 1_000_000 } },
+  controller: {
+    'src/controller/': { RUNS: 5_000, CONTROLLER_FAULTS: 1_000_000 },
+    'test/simulation/': { STORIES: 500 },
+  },
   routing: {
     'src/routing/': { TABLE_HISTORIES: 200 },
     'test/routing/': { KEYS: 20_000 },

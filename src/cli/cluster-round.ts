@@ -20,8 +20,6 @@ import { reportStatus } from '../platform/kubernetes/report-status.ts';
 
 /** How soon it is looked again who has left a leaving instance, and how warm a new one may be; ms. */
 const LEAVING_INTERVAL = 2_000;
-/** How soon it is looked again how much there is to do; ms. */
-const LOAD_INTERVAL = 5_000;
 /** How soon what the API server refused is tried again; ms. */
 const DENIED_INTERVAL = 30_000;
 /** How soon what could not be used is looked at again: a Secret that it lacks is not watched; ms. */
@@ -96,14 +94,19 @@ export async function lookAfter(
     );
   }
   const again = result.awaitsRouters && !paused ? confirmed.pause(key) : againAfter(result);
-  return { result, again: Math.min(again, sessions.of(key).pause ?? Infinity) };
+  return { result, again: Math.min(again, untilAsking(key, result, around)) };
+}
+
+/** Until instances and routers are to be asked for sessions and load, of which no watch tells; ms. */
+function untilAsking(key: string, result: RoundResult, { loadLooks, sessions }: RoundSurroundings): number {
+  const nextLook = result.followsLoad === true ? loadLooks.of(key).pause : Infinity;
+  return Math.min(nextLook, sessions.of(key).pause ?? Infinity);
 }
 
 /** Where nothing tells when something has changed; ms. */
 function againAfter(result: RoundResult): number {
   const instances = result.status?.services.flatMap((service) => service.instances) ?? [];
   if (result.leaving || instances.some(({ warm }) => warm !== undefined)) return LEAVING_INTERVAL;
-  if (result.followsLoad === true) return LOAD_INTERVAL;
   if (result.problem !== undefined) return PROBLEM_INTERVAL;
   return result.denied === undefined ? RESYNC : DENIED_INTERVAL;
 }

@@ -16,6 +16,7 @@ import {
 import { partOf, type ClusterStep, type ReleaseStep } from '../platform/step.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
+import { followsUsers } from '../scaling/load.ts';
 import type { Desired } from './desired.ts';
 import type { LoadScaling } from './load-scaling.ts';
 import { CLUSTER_PHASES } from './plan.ts';
@@ -87,7 +88,7 @@ export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promi
   return {
     status: isWrong ? { ...status, state: 'failing' } : status,
     leaving: observed.instances.some(({ state }) => state === 'leaving'),
-    ...(observed.load === undefined ? {} : { followsLoad: true }),
+    ...(desired.inForce?.app.services.some(followsUsers) === true ? { followsLoad: true } : {}),
     awaitsRouters: steps.length === 0 && (observed.router.lacks ?? []).length > 0,
     ...known,
     ...defined({ denied, volumeProblem: observed.database.volumeProblem, scaling: observed.scaling }),

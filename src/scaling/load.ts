@@ -53,6 +53,11 @@ export function followsLoad({ instances: { cpu, requests, sessions } }: Service)
   return (cpu ?? requests ?? sessions) !== undefined;
 }
 
+/** Whether it follows what no autoscaler of a cluster knows. */
+export function followsUsers({ instances: { sessions, requests } }: Service): boolean {
+  return (sessions ?? requests) !== undefined;
+}
+
 /**
  * What the load asks for; undefined while there is nothing to go by. An instance that was not ready at both looks is left
  * out: to start takes a processor for itself.

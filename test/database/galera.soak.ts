@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { contradictionsIn } from './kept-writes.ts';
-import { randomFrom, type Random } from './random.ts';
+import { randomFrom, type Random } from '../support/random.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites, underWrites } from './under-writes.ts';
 import { until } from './verb.ts';

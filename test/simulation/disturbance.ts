@@ -39,7 +39,7 @@ const network = fc.record({
   atWrite: fc.nat({ max: 3 }),
   does: fc.constantFrom('cut', 'late', 'unanswered'),
 });
-const losses = [
+export const LOSSES = [
   ['Deployment', `${APP}-login`],
   ['Service', `${APP}-pages`],
   ['ConfigMap', `${APP}-login-owners`],
@@ -75,7 +75,7 @@ export const disturbance: fc.Arbitrary<Disturbance> = fc.oneof(
   { weight: 2, arbitrary: release.map((next): Disturbance => ({ act: 'release', release: next })) },
   {
     weight: 1,
-    arbitrary: fc.constantFrom(...losses).map(([kind, name]): Disturbance => ({ act: 'lose', kind, name })),
+    arbitrary: fc.constantFrom(...LOSSES).map(([kind, name]): Disturbance => ({ act: 'lose', kind, name })),
   },
 );
 

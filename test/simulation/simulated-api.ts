@@ -8,6 +8,7 @@ import { KubeApiError } from '../../src/platform/kubernetes/api/kube-error.ts';
 import type { ObjectMeta, ObjectRef } from '../../src/platform/kubernetes/api/kube-object.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { applied } from './server-side-apply.ts';
+import { EPOCH } from './virtual-time.ts';
 
 export interface Change {
   readonly kind: string;
@@ -29,11 +30,12 @@ export class SimulatedApi {
   /** By kind: its objects, until the next change; and how long the history was after the last one. */
   readonly #lists = new Map<string, readonly Manifest[]>();
   readonly #changedAt = new Map<string, number>();
+  /** The version of an object is how long this was after its last change. */
   readonly history: Change[] = [];
-  #versions = 100;
+  onChange: ((change: Change) => void) | undefined;
   #secrets = 0;
   /** Milliseconds since the epoch; moved by whoever lets time pass. */
-  now = Date.UTC(2026, 0, 1);
+  now = EPOCH;
 
   /** @param checksVersions false shows what goes wrong without preconditions on versions */
   constructor(checksVersions = true) {
@@ -146,7 +148,7 @@ export class SimulatedApi {
   #add(object: Manifest): Manifest {
     const metadata = {
       ...object.metadata,
-      uid: `uid-${String(this.#versions + 1)}`,
+      uid: `uid-${String(this.history.length + 1)}`,
       generation: 1,
       creationTimestamp: new Date(this.now).toISOString(),
     };
@@ -169,8 +171,8 @@ export class SimulatedApi {
   }
 
   #keep(object: Manifest): Manifest {
-    this.#versions += 1;
-    const kept = { ...object, metadata: { ...object.metadata, resourceVersion: String(this.#versions) } };
+    const resourceVersion = String(this.history.length + 1);
+    const kept = { ...object, metadata: { ...object.metadata, resourceVersion } };
     this.#objects.set(keyOf(object), kept);
     this.#note({ kind: object.kind, name: object.metadata.name, object: kept });
     return kept;
@@ -179,6 +181,7 @@ export class SimulatedApi {
   #note(change: Change): void {
     this.#changedAt.set(change.kind, this.history.push(change));
     this.#lists.delete(change.kind);
+    this.onChange?.(change);
   }
 
   #delete(object: Manifest): void {

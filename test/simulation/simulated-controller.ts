@@ -12,7 +12,6 @@ import { lookAfter, type RoundSurroundings } from '../../src/cli/cluster-round.t
 import type { RoundPlatform } from '../../src/controller/reconcile.ts';
 import { KubeApiError, KubeUnreachable } from '../../src/platform/kubernetes/api/kube-error.ts';
 import type { KubeClient } from '../../src/platform/kubernetes/api/kube-client.ts';
-import type { ObjectMeta, ObjectRef, ResourceType } from '../../src/platform/kubernetes/api/kube-object.ts';
 import { roundParts } from '../../src/platform/kubernetes/application-round.ts';
 import type { ClusterPlatform } from '../../src/platform/kubernetes/cluster-platform.ts';
 import { ClusterSessions } from '../../src/platform/kubernetes/cluster-sessions.ts';
@@ -22,7 +21,8 @@ import { ClusterView, OWNED_KINDS, type Kind } from '../../src/platform/kubernet
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import type { ClusterPrepared } from '../../src/platform/kubernetes/objects/prepared.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
-import type { Precondition, SimulatedApi } from './simulated-api.ts';
+import type { SimulatedApi } from './simulated-api.ts';
+import { verbsOf } from './simulated-client.ts';
 import type { SimulatedRouters } from './simulated-routers.ts';
 
 export const KINDS: readonly Kind[] = [
@@ -33,7 +33,7 @@ export const KINDS: readonly Kind[] = [
   'PersistentVolumeClaim',
   ...OWNED_KINDS,
 ];
-const IMAGES = { holdfast: 'holdfast:1', database: 'holdfast-database:1', pullPolicy: 'Never' };
+export const IMAGES = { holdfast: 'holdfast:1', database: 'holdfast-database:1', pullPolicy: 'Never' };
 
 /** A controller that does something wrong, to see that it is caught. */
 export type Variant = (platform: ClusterPlatform) => RoundPlatform<ClusterPrepared>;
@@ -66,7 +66,7 @@ export class SimulatedController {
   readonly #api: SimulatedApi;
   readonly #routers: SimulatedRouters;
   readonly #confirmed = new ConfirmedRouters();
-  readonly #loadLooks = new PerApp(() => new LoadLooks());
+  readonly #loadLooks = new PerApp(() => new LoadLooks(() => this.#api.now));
   readonly #computed: () => RoundCache;
   readonly #scaling = new PerApp(() => new LoadScaling());
   readonly #databaseTurns = new DatabaseTurns(() => undefined);
@@ -214,21 +214,7 @@ export class SimulatedController {
       if (writes === dieAfter) this.#die();
       return result;
     };
-    const client = {
-      get: ({ kind }: ResourceType, ref: ObjectRef) => Promise.resolve(api.get(kind, ref)),
-      list: ({ kind }: ResourceType, { fieldSelector }: { fieldSelector: string }) =>
-        Promise.resolve({
-          items: api.all(kind).filter(({ metadata }) => fieldSelector === `metadata.name=${metadata.name}`),
-        }),
-      create: (object: Manifest) => write(() => api.create(object)),
-      apply: (object: Manifest) => write(() => api.apply(object)),
-      replace: (object: Manifest) => write(() => api.replace(object)),
-      replaceStatus: (object: Manifest) => write(() => api.replaceStatus(object)),
-      mergePatch: ({ kind }: ResourceType, ref: ObjectRef, { metadata }: { metadata: Partial<ObjectMeta> }) =>
-        write(() => api.patchMetadata(kind, ref, metadata)),
-      remove: ({ kind }: ResourceType, ref: ObjectRef, precondition: Precondition) =>
-        write(() => api.remove(kind, ref, precondition)),
-    };
+    const client = verbsOf(api, (request) => Promise.resolve(request()), write);
     // Of the client's verbs these are all that a round uses.
     return client as unknown as KubeClient;
   }

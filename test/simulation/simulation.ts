@@ -252,8 +252,8 @@ interface AppStatus {
   readonly services?: readonly { readonly epoch?: number }[];
 }
 
-/** Pods and migrations depend on the way; the App is the input. */
-const OMITTED = new Set(['Event', 'App', 'Pod', 'Job', 'Node', 'StorageClass']);
+/** Pods, migrations and the lease depend on the way; the App is the input. */
+const OMITTED = new Set(['Event', 'App', 'Pod', 'Job', 'Node', 'StorageClass', 'Lease']);
 
 function essence(object: Manifest): unknown {
   const { kind, metadata, spec, data, rules } = object as Manifest & {

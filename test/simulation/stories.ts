@@ -6,9 +6,9 @@ import { disturb, disturbance } from './disturbance.ts';
 import { Simulation, type Release, type SimulationOptions } from './simulation.ts';
 
 const STEPS = 400;
-const FIRST: Release = { number: 1, kind: 'good', files: 1, more: false };
+export const FIRST: Release = { number: 1, kind: 'good', files: 1, more: false };
 /** No story tells of it, so it was never refused. */
-const LAST: Release = { number: 9, kind: 'good', files: 9, more: false };
+export const LAST: Release = { number: 9, kind: 'good', files: 9, more: false };
 /** More than there are releases. */
 const SPECS = 100;
 

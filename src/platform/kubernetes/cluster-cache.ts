@@ -14,14 +14,16 @@ const APPLIED_KINDS: ReadonlySet<Kind> = new Set(OWNED_KINDS);
 
 export interface CacheOptions {
   /** Absent: applications of all namespaces. */
-  readonly namespace?: string;
+  readonly namespace?: string | undefined;
+  /** From 0 to 1, for jitter. */
+  readonly random: () => number;
   readonly onError: (error: unknown) => void;
 }
 
 export class ClusterCache {
   readonly #informers: ReadonlyMap<Kind, Informer<KubeObject>>;
 
-  constructor(client: KubeClient, { namespace, onError }: CacheOptions) {
+  constructor(client: KubeClient, { namespace, random, onError }: CacheOptions) {
     const informer = (kind: Kind, labelled: boolean): [Kind, Informer<KubeObject>] => {
       const type: ResourceType = RESOURCE_TYPES[kind];
       const selector = {
@@ -29,7 +31,7 @@ export class ClusterCache {
         ...(labelled ? { labelSelector: APP_LABEL } : {}),
         ...(APPLIED_KINDS.has(kind) ? { appliedBy: client.manager } : {}),
       };
-      return [kind, new Informer(client, { type, ...selector, random: Math.random, onError })];
+      return [kind, new Informer(client, { type, ...selector, random, onError })];
     };
     this.#informers = new Map([
       informer('App', false),

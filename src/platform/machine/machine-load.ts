@@ -17,10 +17,11 @@ export interface LoadSources {
 
 export class MachineLoad {
   readonly #sources: LoadSources;
-  readonly #looks = new LoadLooks();
+  readonly #looks: LoadLooks;
 
   constructor(sources: LoadSources) {
     this.#sources = sources;
+    this.#looks = new LoadLooks(sources.now);
   }
 
   /** The newest look; undefined when no number of instances follows the load. */
@@ -32,7 +33,7 @@ export class MachineLoad {
     const followers = services.filter(followsLoad);
     if (followers.length === 0) return undefined;
     const ready = instances.filter(({ state }) => state === 'ready');
-    return this.#looks.newest(this.#sources.now(), async () => {
+    return this.#looks.newest(async () => {
       // Without the router nobody has anything to do, which says nothing about the load.
       if (router.state !== 'ready') return undefined;
       try {

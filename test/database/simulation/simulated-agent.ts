@@ -9,11 +9,11 @@ import type {
   MemberState,
 } from '../../../src/database/replication/member-parts.ts';
 import type { ServerSession } from '../../../src/database/replication/server-session.ts';
-import type { Random } from '../random.ts';
+import type { Random } from '../../support/random.ts';
 import { SimulatedData } from './simulated-data.ts';
 import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
 import { SimulatedSession } from './simulated-session.ts';
-import { SimulatedProcess, type VirtualTime } from './virtual-time.ts';
+import { SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
 
 /** How long another agent may take for an answer; ms. */
 const ANSWER_TIMEOUT = 300;

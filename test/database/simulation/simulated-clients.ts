@@ -1,9 +1,9 @@
 /** Clients of the address for writes, each through a proxy that asks the agents, as HAProxy does. They judge what they are told. */
-import type { Random } from '../random.ts';
+import type { Random } from '../../support/random.ts';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import type { Transaction } from './simulated-data.ts';
 import type { Outcome, SimulatedMariadb } from './simulated-mariadb.ts';
-import type { VirtualTime } from './virtual-time.ts';
+import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
 /** How often a proxy asks an agent that takes writes, and others; and after which silence it does without one. In ms. */
 const ASKS = 200;

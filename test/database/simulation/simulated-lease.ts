@@ -1,8 +1,8 @@
 /** The place of the lease: it may be out of reach for some, and an answer may be lost though the lease was changed. */
 import { NO_LEASE, type Lease } from '../../../src/database/replication/lease.ts';
 import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
-import type { Random } from '../random.ts';
-import type { VirtualTime } from './virtual-time.ts';
+import type { Random } from '../../support/random.ts';
+import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
 /** Of all answers, how many are lost on their way. */
 const LOST = 0.002;

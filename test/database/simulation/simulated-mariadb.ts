@@ -2,7 +2,7 @@
  * A MariaDB with semi-synchronous replication, as far as members deal with it, and with its traps: what `failover` of the measured facts
  * says of each holds here.
  */
-import { SimulatedProcess, type VirtualTime } from './virtual-time.ts';
+import { SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
 import { positionOf, type SimulatedData, type Transaction } from './simulated-data.ts';
 
 export type Outcome = 'acknowledged' | 'refused' | 'unknown';

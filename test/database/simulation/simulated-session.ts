@@ -2,7 +2,7 @@
 import type { Row } from '../../../src/database/replication/server-session.ts';
 import { positionOf } from './simulated-data.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';
-import type { VirtualTime } from './virtual-time.ts';
+import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
 type Answer = (rows: readonly Row[]) => void;
 type Values = readonly (string | number)[];

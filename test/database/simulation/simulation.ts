@@ -2,11 +2,11 @@
  * A replicated database in which everything may end, stand still or be cut off at any moment. What decides is the real code of the
  * members; servers, disks, network and time are simulated. A seed says all that happens.
  */
-import { randomFrom, type Random } from '../random.ts';
+import { randomFrom, type Random } from '../../support/random.ts';
 import { SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
 import { SimulatedClients } from './simulated-clients.ts';
 import { SimulatedLease } from './simulated-lease.ts';
-import { VirtualTime, type SimulatedProcess } from './virtual-time.ts';
+import { VirtualTime, type SimulatedProcess } from '../../simulation/virtual-time.ts';
 
 const MEMBERS = [1, 2, 3];
 /** Between two faults at most, by the run, and how long one lasts; ms. */

@@ -118,3 +118,6 @@ export function selectorOf(app: string, part: string, service?: string): Record<
     ? { 'app.kubernetes.io/name': part, [APP_LABEL]: app }
     : { [APP_LABEL]: app, [SERVICE_LABEL]: service };
 }
+
+/** The Lease by which one of the controllers leads. */
+export const CONTROLLER_LEASE = 'holdfast-controller';

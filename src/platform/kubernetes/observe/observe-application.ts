@@ -100,7 +100,6 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     routers: serving,
     states,
     looks: input.loadLooks,
-    now,
   });
   const lacks = router.state === 'ready' ? await routerLacks(input, { instances, serving, states }) : [];
   return {

@@ -42,13 +42,17 @@ function stateOf(served: number): RouterState {
 }
 
 test('users and requests are those of all routers together, and looked at now and then', async () => {
-  const looks = new LoadLooks();
+  let now = 0;
+  const looks = new LoadLooks(() => now);
   let served = 10;
   const states = {
     users: (_: string, id: string) => Promise.resolve(id === 'login-a' ? 33 : undefined),
     state: (router: Pod) => Promise.resolve(stateOf(router.metadata.name === 'r1' ? served : 5)),
   };
-  const at = (now: number) => observeLoad({ app, instances, routers, states, looks, now });
+  const at = (time: number) => {
+    now = time;
+    return observeLoad({ app, instances, routers, states, looks });
+  };
   const first = await at(1_000);
   assert.deepEqual(
     [...(first?.instances ?? [])],
@@ -60,7 +64,8 @@ test('users and requests are those of all routers together, and looked at now an
   );
   served = 20;
   assert.equal(await at(2_000), first);
-  assert.deepEqual((await at(6_000))?.instances.get('life of web-a'), { requests: 25 });
+  assert.equal(looks.pause, 3_000, 'a round in between does not put the next look off');
+  assert.deepEqual((await at(5_000))?.instances.get('life of web-a'), { requests: 25 });
 });
 
 test('a router that does not answer says nothing about the load', async () => {
@@ -68,6 +73,7 @@ test('a router that does not answer says nothing about the load', async () => {
     users: () => Promise.resolve(undefined),
     state: (router: Pod) => Promise.resolve(router.metadata.name === 'r1' ? stateOf(1) : undefined),
   };
-  const looks = new LoadLooks();
-  assert.equal(await observeLoad({ app, instances, routers, states, looks, now: 1 }), undefined);
+  const looks = new LoadLooks(() => 1);
+  assert.equal(await observeLoad({ app, instances, routers, states, looks }), undefined);
+  assert.equal(looks.pause, 1_000, 'it is asked again soon');
 });

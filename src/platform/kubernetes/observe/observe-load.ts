@@ -1,7 +1,7 @@
 /** How much the instances have to do whose number Holdfast itself has follow that: an autoscaler knows neither users nor requests. */
 import { defined } from '../../../app/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
-import { followsPins, type InstanceLoad, type LoadSample } from '../../../scaling/load.ts';
+import { followsPins, followsUsers, type InstanceLoad, type LoadSample } from '../../../scaling/load.ts';
 import type { LoadLooks } from '../../../scaling/load-looks.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { RouterStates } from '../router-states.ts';
@@ -14,23 +14,18 @@ export interface LoadInput {
   readonly routers: readonly Pod[];
   readonly states: RouterStates;
   readonly looks: LoadLooks;
-  readonly now: number;
 }
 
 /** The newest look; undefined when no number of instances follows users or requests. */
 export async function observeLoad(input: LoadInput): Promise<LoadSample | undefined> {
   const followers = input.app.services.filter(followsUsers);
   if (followers.length === 0) return undefined;
-  return input.looks.newest(input.now, async () => {
+  return input.looks.newest(async () => {
     const served = await servedRequests(input);
     if (served === undefined) return undefined;
     const looked = followers.map((service) => look(service, input, served));
     return { instances: new Map((await Promise.all(looked)).flat()) };
   });
-}
-
-function followsUsers({ instances: { sessions, requests } }: Service): boolean {
-  return (sessions ?? requests) !== undefined;
 }
 
 /** By instance, at all routers together; undefined unless all of them tell. */

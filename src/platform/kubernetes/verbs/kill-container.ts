@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../api/kube-object.ts';
 import type { Lease } from '../api/lease.ts';
+import { CONTROLLER_LEASE } from '../objects/names.ts';
 import type { Pod } from '../observe/kinds.ts';
 
 export interface KilledContainer {
@@ -42,7 +43,6 @@ async function lifeOf(client: KubeClient, { pod, container }: KilledContainer): 
 }
 
 const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
-const LEASE = 'holdfast-controller';
 
 /** Kills the controller that leads. Resolves when one leads again, or with what went wrong. */
 export async function killLeader(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
@@ -56,7 +56,7 @@ async function leaderOf(client: KubeClient): Promise<ObjectRef | undefined> {
   const { items } = await client.list<KubeObject>(RESOURCE_TYPES.Pod, { labelSelector: CONTROLLER });
   const namespace = items[0]?.metadata.namespace;
   if (namespace === undefined) return undefined;
-  const lease = await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: LEASE });
+  const lease = await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE });
   const name = lease?.spec?.holderIdentity ?? '';
   return name === '' ? undefined : { namespace, name };
 }
@@ -67,7 +67,7 @@ async function ledAgain(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const renewed = async (): Promise<string | undefined> =>
-    (await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: LEASE }))?.spec?.renewTime;
+    (await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE }))?.spec?.renewTime;
   const last = await renewed();
   const limit = AbortSignal.any([signal, AbortSignal.timeout(LED_WITHIN)]);
   while (!limit.aborted) {

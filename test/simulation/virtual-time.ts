@@ -1,6 +1,6 @@
 /**
  * Time that passes only when everything has been done that is due, so that days take seconds and the same seed is the same run. What
- * waits for the timers of Node while this is in force waits for it. Timers belong to the process in which they were set: they stand still
+ * reads the clocks of Node or waits for its timers while this is in force gets this time. Timers belong to the process in which they were set: they stand still
  * while it is frozen, and are gone with it.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
@@ -11,6 +11,9 @@ import timers from 'node:timers/promises';
 export class SimulatedProcess {
   isAlive = true;
   isFrozen = false;
+  /** What its clock that never goes back showed at the beginning, and how far its time of day is off; ms. */
+  uptime = 0;
+  skew = 0;
   /** What was due while it was frozen. */
   readonly late: (() => unknown)[] = [];
 }
@@ -23,6 +26,14 @@ interface Event {
   isOver: boolean;
 }
 
+interface Timer {
+  stop(): void;
+  refresh(): void;
+}
+
+/** The time of day at the beginning. */
+export const EPOCH = Date.UTC(2026, 0, 1);
+
 const settle = setImmediate;
 const REAL = {
   setTimeout: globalThis.setTimeout,
@@ -33,6 +44,7 @@ const REAL = {
   // It does not need its `this`.
   // oxlint-disable-next-line unbound-method
   limit: AbortSignal.timeout,
+  timeOfDay: Date.now,
 };
 
 export class VirtualTime implements Disposable {
@@ -47,18 +59,25 @@ export class VirtualTime implements Disposable {
   #order = 0;
 
   constructor() {
-    const set = (act: () => void, ms = 0): Event => this.after(ms, act);
-    const clear = (event: Event | undefined): void => void (event && (event.isOver = true));
-    const repeat = (act: () => void, ms = 1): Event => {
-      const timer = { isOver: false } as Event;
-      const again = (): void => {
-        if (timer.isOver) return;
-        act();
-        set(again, ms);
+    const set = (act: () => void, ms = 0): Timer => {
+      let event = this.after(ms, act);
+      const stop = (): void => void (event.isOver = true);
+      const refresh = (): void => {
+        stop();
+        event = this.after(ms, act);
       };
-      set(again, ms);
+      return { stop, refresh };
+    };
+    const clear = (timer: Timer | undefined): void => timer?.stop();
+    const repeat = (act: () => void, ms = 1): Timer => {
+      const timer = set(() => {
+        timer.refresh();
+        act();
+      }, ms);
       return timer;
     };
+    performance.now = () => this.#atWork.uptime + this.now;
+    Date.now = () => Math.round(EPOCH + this.#atWork.skew + this.now);
     Object.assign(globalThis, {
       setTimeout: set,
       clearTimeout: clear,
@@ -77,11 +96,17 @@ export class VirtualTime implements Disposable {
   [Symbol.dispose](): void {
     // Otherwise each later run would carry this one along.
     this.#current.disable();
-    const { delay, limit, ...others } = REAL;
+    const { delay, limit, timeOfDay, ...others } = REAL;
+    Reflect.deleteProperty(performance, 'now');
+    Date.now = timeOfDay;
     Object.assign(globalThis, others);
     Object.assign(timers, { setTimeout: delay });
     AbortSignal.timeout = limit;
     syncBuiltinESMExports();
+  }
+
+  get #atWork(): SimulatedProcess {
+    return this.#current.getStore() ?? this.world;
   }
 
   readonly #delay = <T>(ms = 0, value?: T, { signal }: { signal?: AbortSignal } = {}): Promise<T> =>
@@ -99,7 +124,7 @@ export class VirtualTime implements Disposable {
     });
 
   /** @param owner the process that does it; without it the one that is at work */
-  after(ms: number, act: () => unknown, owner = this.#current.getStore() ?? this.world): Event {
+  after(ms: number, act: () => unknown, owner = this.#atWork): Event {
     const at = this.now + Math.max(0, ms);
     const event: Event = { at, order: (this.#order += 1), owner, act, isOver: false };
     this.#push(event);

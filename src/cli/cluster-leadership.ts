@@ -1,0 +1,96 @@
+/** The life of a controller of a cluster: it keeps a cache warm, waits until it leads, and then looks after every application. */
+import { messageOf } from '../app/failure.ts';
+import { LoadScaling } from '../controller/load-scaling.ts';
+import { KeyedQueue } from '../platform/kubernetes/api/keyed-queue.ts';
+import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
+import { alreadyExists, isConflict, isNotFound } from '../platform/kubernetes/api/kube-error.ts';
+import { lead } from '../platform/kubernetes/api/leader-election.ts';
+import { roundParts, type PartsSurroundings } from '../platform/kubernetes/application-round.ts';
+import { ClusterCache } from '../platform/kubernetes/cluster-cache.ts';
+import { ClusterSessions } from '../platform/kubernetes/cluster-sessions.ts';
+import { ConfirmedRouters } from '../platform/kubernetes/confirmed-routers.ts';
+import { DatabaseTurns } from '../platform/kubernetes/database-turns.ts';
+import { EndingNamespaces } from '../platform/kubernetes/ending-namespaces.ts';
+import { CONTROLLER_LEASE } from '../platform/kubernetes/objects/names.ts';
+import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
+import { PerApp } from '../platform/kubernetes/per-app.ts';
+import { RoundCache } from '../platform/kubernetes/round-cache.ts';
+import { LoadLooks } from '../scaling/load-looks.ts';
+import { lookAfter, type RoundSurroundings } from './cluster-round.ts';
+
+/** Applications that are worked on at the same time. */
+const CONCURRENCY = 4;
+
+export interface ControllerParts
+  extends
+    Pick<PartsSurroundings, 'images' | 'ipv6' | 'routers' | 'now' | 'random'>,
+    Pick<RoundSurroundings, 'identity' | 'log'> {
+  readonly client: KubeClient;
+  /** Absent: applications of all namespaces. */
+  readonly namespace?: string;
+  /** From 0 to 1, so that controllers do not all try again at the same time. */
+  readonly jitter: () => number;
+  /** It has seen all there is, and could lead. */
+  readonly onReady: () => void;
+}
+
+interface Surroundings extends ControllerParts {
+  readonly cache: ClusterCache;
+}
+
+/** Runs until the signal is aborted, and gives the lease up then. */
+export async function controlCluster(parts: ControllerParts, signal: AbortSignal): Promise<void> {
+  const { client, namespace, identity, jitter: random, log } = parts;
+  const onError = (error: unknown): void => log('cluster', messageOf(error));
+  const cache = new ClusterCache(client, { namespace, random, onError });
+  await cache.start(signal);
+  parts.onReady();
+  const options = { namespace: client.namespace, name: CONTROLLER_LEASE, identity, random, onError };
+  await lead(client, options, (term, mayAct) => work({ ...parts, cache }, term, mayAct), signal);
+}
+
+/** The leader's work: every application once, and whenever something of it changes. */
+async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boolean): Promise<void> {
+  const { cache, log } = around;
+  log('controller', 'leads');
+  const onError = (key: string, error: unknown): void => {
+    if (!isOvertaken(error)) log(key, messageOf(error));
+  };
+  const ending = new EndingNamespaces({
+    now: () => performance.now(),
+    tell: (app) => log(app, 'its namespace is being removed: nothing is made there any more'),
+  });
+  const queue = new KeyedQueue({
+    concurrency: CONCURRENCY,
+    work: async (key) => {
+      const app = { key, uid: cache.app(key)?.metadata.uid };
+      const again = await ending.look(app, async () => (await lookAfter(key, shared, mayAct))?.again);
+      if (again !== undefined) queue.addAfter(key, again);
+    },
+    onError,
+  });
+  const sessions = new ClusterSessions({ wake: (key) => queue.add(key), mayAct, onError });
+  sessions.start(signal);
+  const kept = {
+    ...around,
+    sessions,
+    confirmed: new ConfirmedRouters(),
+    databaseTurns: new DatabaseTurns((key) => queue.add(key)),
+    loadLooks: new PerApp(() => new LoadLooks(() => performance.now())),
+    computed: new PerApp(() => new RoundCache()),
+    scaling: new PerApp(() => new LoadScaling()),
+  };
+  const shared = { ...kept, parts: (object: AppObject) => roundParts(kept, object) };
+  const forget = cache.onChange((key) => queue.add(key));
+  try {
+    await queue.run(signal);
+  } finally {
+    forget();
+    log('controller', 'does not lead any more');
+  }
+}
+
+/** Something has changed since it was looked at; the next round looks again. */
+function isOvertaken(error: unknown): boolean {
+  return isConflict(error) || alreadyExists(error) || isNotFound(error);
+}

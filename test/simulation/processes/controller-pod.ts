@@ -1,0 +1,116 @@
+/** A pod whose process is the real controller, with its watches, its lease and its queue. It is started again when it has ended. */
+import { controlCluster, type ControllerParts } from '../../../src/cli/cluster-leadership.ts';
+import type { KubeClient } from '../../../src/platform/kubernetes/api/kube-client.ts';
+import type { Random } from '../../support/random.ts';
+import { verbsOf, type Carrier } from '../simulated-client.ts';
+import { IMAGES } from '../simulated-controller.ts';
+import type { Simulation } from '../simulation.ts';
+import { SimulatedProcess, type VirtualTime } from '../virtual-time.ts';
+import { NetworkLink } from './network-link.ts';
+import type { SimulatedWatches } from './simulated-watches.ts';
+
+/** Until a process that has ended is started again, at most; ms. */
+const RESTART = 10_000;
+/** Until one that was told to end is killed; ms. */
+const GRACE = 30_000;
+/** The clocks of machines have begun at any time; ms. */
+const UPTIME = 1e9;
+
+export interface PodSurroundings {
+  readonly time: VirtualTime;
+  readonly random: Random;
+  readonly cluster: Simulation;
+  readonly watches: SimulatedWatches;
+  /** Hears each line of the log. */
+  readonly say: (identity: string, about: string, text: string) => void;
+}
+
+export class ControllerPod {
+  readonly link: NetworkLink;
+  readonly #around: PodSurroundings;
+  readonly #name: string;
+  /** How often the pod was replaced by one with another name. */
+  #replaced = 0;
+  #process = new SimulatedProcess();
+  #told = new AbortController();
+
+  constructor(name: string, around: PodSurroundings) {
+    this.#name = name;
+    this.#around = around;
+    this.link = new NetworkLink(around.time, around.random);
+    this.#startSoon();
+  }
+
+  get identity(): string {
+    return `${this.#name}-${this.#replaced}`;
+  }
+
+  /** SIGKILL. The next process has the same name. */
+  kill(process = this.#process): void {
+    if (!process.isAlive) return;
+    process.isAlive = false;
+    this.#startSoon();
+  }
+
+  /** SIGTERM. The next process is in another pod. */
+  evict(): void {
+    const { time } = this.#around;
+    const [process, told] = [this.#process, this.#told];
+    time.after(0, () => told.abort(new Error('told to end')), process);
+    time.after(GRACE, () => this.kill(process), time.world);
+  }
+
+  freeze(isFrozen: boolean): void {
+    this.#around.time.freeze(this.#process, isFrozen);
+  }
+
+  /** Its time of day is off by so many ms. */
+  setClock(skew: number): void {
+    this.#process.skew = skew;
+  }
+
+  #startSoon(): void {
+    const { time, random } = this.#around;
+    this.#process.isAlive = false;
+    time.after(random.next() * RESTART, () => this.#start(), time.world);
+  }
+
+  #start(): void {
+    const { time, random } = this.#around;
+    this.#replaced += Number(this.#told.signal.aborted);
+    const [process, told] = [new SimulatedProcess(), new AbortController()];
+    process.uptime = random.next() * UPTIME;
+    [this.#process, this.#told] = [process, told];
+    time
+      .as(process, () => controlCluster(this.#parts(process), told.signal))
+      .catch((cause: unknown) => {
+        if (cause !== told.signal.reason) time.fault = new Error(`${this.identity} has crashed`, { cause });
+      })
+      .finally(() => this.kill(process));
+  }
+
+  #parts(owner: SimulatedProcess): ControllerParts {
+    const { cluster, watches, random, say } = this.#around;
+    const { link, identity } = this;
+    const carry: Carrier = (request, signal) => link.request(owner, request, signal);
+    const client = {
+      ...verbsOf(cluster.api, carry, carry),
+      stream: (path: string, signal: AbortSignal) => watches.stream(path, { link, owner, signal }),
+      namespace: 'holdfast',
+      manager: 'holdfast',
+    };
+    return {
+      // Of the client these are all that a controller uses.
+      client: client as unknown as KubeClient,
+      images: IMAGES,
+      ipv6: false,
+      identity,
+      routers: cluster.routers.ask,
+      log: (about, text) => say(identity, about, text),
+      now: () => Date.now(),
+      random: (bytes) => cluster.api.secret(bytes),
+      jitter: () => random.next(),
+      onReady: () => undefined,
+    };
+  }
+}

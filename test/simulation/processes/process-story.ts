@@ -1,0 +1,168 @@
+/**
+ * Whole controllers on a simulated cluster, in virtual time. Nobody starts their rounds for them: they hear of changes by their
+ * watches, lead by their lease, and try again by their own timers. A seed says all that happens.
+ */
+import assert from 'node:assert/strict';
+import * as fc from 'fast-check';
+import type { Lease } from '../../../src/platform/kubernetes/api/lease.ts';
+import { CONTROLLER_LEASE } from '../../../src/platform/kubernetes/objects/names.ts';
+import { randomFrom, type Random } from '../../support/random.ts';
+import { LOSSES, release } from '../disturbance.ts';
+import { Simulation, type Release } from '../simulation.ts';
+import { FIRST, LAST } from '../stories.ts';
+import { VirtualTime } from '../virtual-time.ts';
+import { ControllerPod } from './controller-pod.ts';
+import { NO_ANSWER, TROUBLES } from './network-link.ts';
+import { SimulatedWatches } from './simulated-watches.ts';
+
+/** All in ms. */
+const TICK = 1_000;
+/** Between two faults at most, by the story. */
+const CALM = [1_000, 4_000, 10_000];
+/** How long one lasts: around the times of the lease, and beyond that of a request. */
+const LASTS = [300, 3_000, 9_000, 12_000, 18_000, 40_000];
+const SKEWS = [-3_600_000, -20_000, 20_000, 3_600_000];
+/** After the last fault: a watch that went silent is given up, and a round that failed is tried again. */
+const RECOVERS = 200_000;
+/** A release on a healthy cluster. A controller that has missed a change would look again only after 300 s. */
+const RELEASE_TAKES = 60_000;
+
+/** What a controller may complain of: the network, the API server's refusals, and its lease. */
+const COMPLAINT = new RegExp(`^(Cannot |${NO_ANSWER}|The watch of \\w+ was silent|it took too long)`);
+const STEP = /^[a-z-]+: /;
+
+export interface ProcessStory {
+  /** What there is at the end. */
+  readonly cluster: Simulation;
+  readonly log: readonly string[];
+  /** How often a controller began to lead. */
+  readonly terms: number;
+}
+
+/** @throws with the controllers' log, when a promise is broken */
+export async function processStory(seed: number, faults: number): Promise<ProcessStory> {
+  using time = new VirtualTime();
+  const story = new Story(time, seed);
+  try {
+    await story.run(faults);
+    return story;
+  } catch (cause) {
+    throw new Error(`seed ${seed}, at ${Math.round(time.now)} ms:\n${story.log.slice(-30).join('\n')}`, {
+      cause,
+    });
+  }
+}
+
+class Story implements ProcessStory {
+  readonly cluster = new Simulation();
+  readonly log: string[] = [];
+  terms = 0;
+  readonly #time: VirtualTime;
+  readonly #random: Random;
+  readonly #watches: SimulatedWatches;
+  readonly #pods: readonly ControllerPod[];
+  readonly #releases: readonly Release[];
+
+  constructor(time: VirtualTime, seed: number) {
+    this.#time = time;
+    this.#random = randomFrom(seed);
+    this.#releases = fc.sample(release, { seed, numRuns: 8 });
+    this.#watches = new SimulatedWatches(this.cluster.api, time);
+    const around = {
+      time,
+      random: this.#random,
+      cluster: this.cluster,
+      watches: this.#watches,
+      say: this.#hear,
+    };
+    this.#pods = ['a', 'b'].map((name) => new ControllerPod(name, around));
+  }
+
+  async run(faults: number): Promise<void> {
+    const { cluster } = this;
+    setInterval(() => cluster.tick(), TICK);
+    cluster.release(FIRST);
+    const calm = this.#random.pick(CALM);
+    for (let left = faults; left > 0; left -= 1) {
+      if (this.#random.next() < 0.2) cluster.release(this.#random.pick(this.#releases));
+      await this.#pass(this.#random.next() * calm);
+      this.#harm();
+    }
+    await this.#pass(Math.max(...LASTS));
+    cluster.routers.stuck.clear();
+    await this.#pass(RECOVERS);
+    await this.#checkRest();
+    cluster.release(LAST);
+    await this.#pass(RELEASE_TAKES);
+    await this.#checkRest();
+  }
+
+  async #pass(ms: number): Promise<void> {
+    let isOver = false;
+    this.#time.after(ms, () => (isOver = true));
+    await this.#time.until(() => {
+      this.cluster.check();
+      return isOver;
+    });
+  }
+
+  /** The controllers have left nothing for one that knows everything. */
+  async #checkRest(): Promise<void> {
+    const { api, controllers } = this.cluster;
+    const before = api.history.length;
+    controllers[0]?.catchUp();
+    await controllers[0]?.round();
+    const undone = api.history.slice(before).map(({ kind, name }) => `${kind} ${name}`);
+    assert.deepEqual(undone, [], 'something was left undone');
+  }
+
+  #harm(): void {
+    const [random, cluster] = [this.#random, this.cluster];
+    // More often the one that matters.
+    const leader = this.#pods.filter(({ identity }) => identity === this.#holder());
+    const pod = random.pick([...this.#pods, ...leader]);
+    const trouble = random.pick(TROUBLES);
+    const suffer = (pods: readonly ControllerPod[]): void =>
+      this.#forAWhile((isOn) => pods.forEach(({ link }) => link.suffer(isOn ? trouble : undefined)));
+    const harms: Readonly<Record<string, () => void>> = {
+      [`${pod.identity} is killed`]: () => pod.kill(),
+      [`${pod.identity} is evicted`]: () => pod.evict(),
+      [`${pod.identity} is frozen`]: () => this.#forAWhile((isOn) => pod.freeze(isOn)),
+      [`the clock of ${pod.identity} jumps`]: () =>
+        this.#forAWhile((isOn) => pod.setClock(isOn ? random.pick(SKEWS) : 0)),
+      [`the link of ${pod.identity} is ${trouble}`]: () => suffer([pod]),
+      [`all links are ${trouble}`]: () => suffer(this.#pods),
+      'old versions are forgotten': () => this.#watches.compact(),
+      'a pod is killed': () => cluster.killPod(Math.floor(random.next() * 30)),
+      'a router stalls or goes on': () => cluster.stallRouter(Math.floor(random.next() * 30)),
+      'an object is deleted': () => cluster.lose(...random.pick<readonly [string, string]>(LOSSES)),
+    };
+    const [what, harm] = random.pick(Object.entries(harms));
+    this.#note(`-- ${what}`);
+    harm();
+  }
+
+  #forAWhile(set: (isOn: boolean) => void): void {
+    set(true);
+    this.#time.after(this.#random.pick(LASTS), () => set(false));
+  }
+
+  readonly #hear = (identity: string, about: string, text: string): void => {
+    const line = `${identity} ${about}: ${text}`;
+    this.#note(line);
+    if (about === 'controller') this.terms += Number(text === 'leads');
+    else if (STEP.test(text)) {
+      if (this.#holder() !== identity) this.#time.fault ??= new Error(`a step without the lease: ${line}`);
+    } else if (!COMPLAINT.test(text))
+      this.#time.fault ??= new Error(`an error that no fault explains: ${line}`);
+  };
+
+  #holder(): string | undefined {
+    const lease = this.cluster.api.get('Lease', { name: CONTROLLER_LEASE }) as Lease | undefined;
+    return lease?.spec?.holderIdentity;
+  }
+
+  #note(line: string): void {
+    this.log.push(`${Math.round(this.#time.now)} ${line}`);
+  }
+}
