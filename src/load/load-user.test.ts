@@ -50,3 +50,23 @@ test('a user remembers her token and her cookies', () => {
   assert.deepEqual(JSON.parse(body), { memo: 'say "hi"', key: 'a-1' });
   assert.match(bytes, new RegExp(`content-length: ${body.length}\\r\\n`));
 });
+
+test('a Host of the scenario or of a step replaces the address', () => {
+  const named = parseScenario(
+    'headers: { Host: shop.test }\nsteps: [{ path: / }, { path: /, headers: { HOST: api.test } }]',
+    'test',
+  );
+  assert.deepEqual(
+    named.steps.map((step) => new LoadUser(1, named).message(step, '127.0.0.1:80', chance).bytes),
+    ['GET / HTTP/1.1\r\nhost: shop.test\r\n\r\n', 'GET / HTTP/1.1\r\nhost: api.test\r\n\r\n'],
+  );
+});
+
+test('a cookie that expired long ago is forgotten', () => {
+  const user = new LoadUser(1, scenario);
+  const [look] = scenario.steps;
+  assert.ok(look);
+  const old = 'Expires=Thu, 01 Jan 1970 00:00:00 GMT';
+  user.remember(look, answer('', ['a=1', `a=deleted; ${old}`, `b=2; ${old}; Max-Age=60`]));
+  assert.match(user.message(look, 'shop', chance).bytes, /\r\ncookie: b=2\r\n/);
+});

@@ -4,6 +4,7 @@ import {
   inBody,
   inHeader,
   inPath,
+  placesIn,
   type Lookup,
   type Place,
   type Template,
@@ -11,6 +12,7 @@ import {
 import type { Headers, Scenario, UserRequest } from './scenario/scenario.ts';
 import type { Answer } from './answer-reader.ts';
 import type { Message } from './connections.ts';
+import { parseCookie } from './cookie.ts';
 
 /** What chance decides for one request. */
 export interface Chance {
@@ -21,6 +23,9 @@ export interface Chance {
   /** The number of another user. */
   readonly other: number;
 }
+
+/** Whether a place can be filled in does not depend on chance. */
+const ANY_CHANCE: Chance = { random: () => 0, unique: '', other: 1 };
 
 export class LoadUser {
   /** From 1. */
@@ -34,18 +39,25 @@ export class LoadUser {
     this.#scenario = scenario;
   }
 
-  /** The request as it is sent to `host`. @throws when it needs what the user does not know */
+  /** A place in the request that no answer has told her yet. */
+  lacks({ path, headers, body = [] }: UserRequest): Place | undefined {
+    const lookup = this.#lookup(ANY_CHANCE);
+    const places = [path, body, ...headers.map(([, value]) => value)].flatMap(placesIn);
+    return places.find((place) => lookup(place) === undefined);
+  }
+
+  /** The request as it is sent to `host`, unless it names another. @throws when she `lacks` something for it */
   message(request: UserRequest, host: string, chance: Chance): Message {
     const { method, keep } = request;
     const lookup = this.#lookup(chance);
-    const headers = this.#headers(request.headers, lookup);
+    const headers = this.#headers(request.headers, host, lookup);
     const body =
       request.body && known(filled(request.body, lookup, inBody(headers.get('content-type') ?? '')));
     if (body !== undefined) headers.set('content-length', String(Buffer.byteLength(body)));
     const lines = [...headers].map(([name, value]) => `${name}: ${value}\r\n`).join('');
     const path = known(filled(request.path, lookup, inPath));
     return {
-      bytes: `${method} ${path} HTTP/1.1\r\nhost: ${host}\r\n${lines}\r\n${body ?? ''}`,
+      bytes: `${method} ${path} HTTP/1.1\r\n${lines}\r\n${body ?? ''}`,
       isHead: method === 'HEAD',
       wantsBody: Object.keys(keep).length > 0,
     };
@@ -63,7 +75,8 @@ export class LoadUser {
         answer,
       );
       if (typeof value !== 'string' && typeof value !== 'number') return false;
-      this.#kept.set(name, String(value));
+      // JSON may hold half a surrogate pair, which no URL can.
+      this.#kept.set(name, String(value).toWellFormed());
     }
     return true;
   }
@@ -76,8 +89,8 @@ export class LoadUser {
     });
   }
 
-  #headers(own: Headers, lookup: Lookup): Map<string, string> {
-    const headers = new Map<string, string>();
+  #headers(own: Headers, host: string, lookup: Lookup): Map<string, string> {
+    const headers = new Map([['host', host]]);
     for (const [name, template] of this.#scenario.headers) {
       const value = filled(template, lookup, inHeader);
       if (value !== undefined) headers.set(name, value);
@@ -105,13 +118,6 @@ export class LoadUser {
     if (value === undefined) this.#cookies.delete(name);
     else this.#cookies.set(name, value);
   }
-}
-
-/** Without a value it is to be forgotten. */
-function parseCookie(cookie: string): { readonly name: string; readonly value: string | undefined } {
-  const [, name = '', value = ''] = /^([^=;]+)=([^;]*)/.exec(cookie) ?? [];
-  const isOver = value === '' || /;\s*max-age=(0|-\d+)\s*(;|$)/i.test(cookie);
-  return { name, value: isOver ? undefined : value };
 }
 
 /** What is known of a user by her number alone. */

@@ -1,16 +1,15 @@
 /** The users that one process plays: who has started, and what each does next. */
 import { defined } from '../app/defined.ts';
+import { placeName, requestName } from './scenario/request-name.ts';
 import type { Scenario, Step, UserRequest } from './scenario/scenario.ts';
 import { machineTime, type Asked } from './asked.ts';
 import { AnswerLate, Connections, type Outcome } from './connections.ts';
+import { drawStep } from './draw-step.ts';
+import { everybody, type Turn } from './everybody.ts';
 import { LoadUser, type Chance } from './load-user.ts';
 import type { LoadPart } from './messages.ts';
 import { seededRandom } from './seeded-random.ts';
 
-/** How many users start or end at once in one process. */
-const AT_ONCE = 16;
-/** So many problems are told. */
-const MOST_PROBLEMS = 5;
 /** "Try again", which those who start or end do; and how often. */
 const UNAVAILABLE = 503;
 const TRIES = 5;
@@ -38,8 +37,9 @@ export class UserGroup {
   readonly #host: string;
   readonly #connections: Connections;
   readonly #users: LoadUser[] = [];
+  /** Those for whom nothing of `start` has worked: they have nothing to end. */
+  readonly #outside = new Set<LoadUser>();
   readonly #random: () => number;
-  readonly #weights: readonly number[];
   #sent = 0;
   #turn = 0;
   #isStopped = false;
@@ -49,8 +49,6 @@ export class UserGroup {
     this.#host = new URL(part.url).host;
     this.#connections = new Connections(part.url);
     this.#random = seededRandom(part.seed + part.part);
-    let sum = 0;
-    this.#weights = part.scenario.steps.map(({ weight }) => (sum += weight));
   }
 
   get scenario(): Scenario {
@@ -71,19 +69,26 @@ export class UserGroup {
       const user = new LoadUser(this.#users.length * parts + part + 1, scenario);
       this.#users.push(user);
       newcomers.push(user);
+      if (scenario.start.length > 0) this.#outside.add(user);
     }
-    return this.#everybody(newcomers, scenario.start, () => this.#isStopped);
+    return everybody(
+      newcomers,
+      (user) => this.#enter(user),
+      () => this.#isStopped,
+    );
   }
 
+  /** Those who have started end. @returns what went wrong */
   async end(): Promise<string[]> {
-    const { end } = this.#part.scenario;
-    return this.#everybody(this.#users.splice(0), end);
+    const inside = this.#users.splice(0).filter((user) => !this.#outside.has(user));
+    this.#outside.clear();
+    return everybody(inside, (user) => this.#leave(user));
   }
 
   /** One of the first `users` does something. @returns what was wrong with the answer */
   async act(users: number): Promise<Failure | undefined> {
     const user = this.#users[Math.floor(this.#random() * this.shareOf(users))];
-    return user && this.#send(user, this.#nextStep(), users);
+    return user && (await this.#ask(user, this.#nextStep(user), users)).failure;
   }
 
   /** The next of the first `users` does something. If she is told to ask again later, she does. */
@@ -91,7 +96,7 @@ export class UserGroup {
     const user = this.#users[this.#turn % this.shareOf(users)];
     this.#turn += 1;
     if (user === undefined) return undefined;
-    const step = this.#nextStep();
+    const step = this.#nextStep(user);
     const giveUp = machineTime() + PATIENCE;
     for (let repeated = 0; ; repeated += 1) {
       const sent = machineTime();
@@ -127,50 +132,44 @@ export class UserGroup {
     this.#connections.close();
   }
 
-  #nextStep(): Step {
-    const at = this.#random() * (this.#weights.at(-1) ?? 0);
-    const { steps } = this.#part.scenario;
-    return steps[this.#weights.findIndex((sum) => at < sum)] as Step;
+  #nextStep(user: LoadUser): Step {
+    return drawStep(this.#part.scenario.steps, (step) => user.lacks(step) === undefined, this.#random);
   }
 
-  async #everybody(
-    users: readonly LoadUser[],
-    requests: readonly UserRequest[],
-    isOver: () => boolean = () => false,
-  ): Promise<string[]> {
-    const problems = new Set<string>();
-    const waiting = requests.length === 0 ? [] : users.toReversed();
-    const next = (): LoadUser | undefined =>
-      problems.size < MOST_PROBLEMS && !isOver() ? waiting.pop() : undefined;
-    const worker = async (): Promise<void> => {
-      for (let user = next(); user !== undefined; user = next())
-        for (const request of requests) {
-          const problem = await this.#sendPatiently(user, request);
-          if (problem !== undefined) problems.add(problem);
-        }
-    };
-    await Promise.all(Array.from({ length: AT_ONCE }, worker));
-    return [...problems];
+  /** She stops at her first problem: later ones would follow from it. */
+  async #enter(user: LoadUser): Promise<Turn> {
+    for (const request of this.#part.scenario.start) {
+      const { failure } = await this.#askPatiently(user, request);
+      if (failure !== undefined) return { problems: [failure.what], hasFailed: true };
+      this.#outside.delete(user);
+    }
+    return { problems: [], hasFailed: false };
   }
 
-  async #sendPatiently(user: LoadUser, request: UserRequest): Promise<string | undefined> {
+  /** A refusal, as of a session that is over, says nothing about her other requests or about other users. */
+  async #leave(user: LoadUser): Promise<Turn> {
+    const problems: string[] = [];
+    for (const request of this.#part.scenario.end) {
+      // What she never got she need not give back.
+      if (user.lacks(request) !== undefined) continue;
+      const { failure, status } = await this.#askPatiently(user, request);
+      if (failure === undefined) continue;
+      problems.push(failure.what);
+      if (status === undefined || status >= 500) return { problems, hasFailed: true };
+    }
+    return { problems, hasFailed: false };
+  }
+
+  async #askPatiently(user: LoadUser, request: UserRequest): Promise<Told> {
     for (let attempt = 1; ; attempt += 1) {
-      const problem = (await this.#send(user, request, this.#users.length))?.what;
-      if (problem?.includes(String(UNAVAILABLE)) !== true || attempt === TRIES) return problem;
+      const told = await this.#ask(user, request, this.#users.length);
+      if (told.failure === undefined || told.status !== UNAVAILABLE || attempt === TRIES) return told;
       await new Promise((resolve) => setTimeout(resolve, RETRY_PAUSE * attempt));
     }
   }
 
-  async #send(user: LoadUser, request: UserRequest, users: number): Promise<Failure | undefined> {
-    return (await this.#ask(user, request, users)).failure;
-  }
-
   async #ask(user: LoadUser, request: UserRequest, users: number): Promise<Told> {
-    const outcome = await new Promise<Outcome>((done) => {
-      const chance = this.#chance(user.number, users);
-      this.#connections.send(user.message(request, this.#host, chance), done);
-    });
-    const name = 'name' in request ? String(request.name) : `${request.method} ${this.#shown(request)}`;
+    const outcome = await this.#send(user, request, users);
     const told =
       outcome instanceof Error
         ? { losesCookie: false }
@@ -180,7 +179,7 @@ export class UserGroup {
           };
     const failed = (what: string): Told => ({
       ...told,
-      failure: { what: `${name}: ${what}`, isLate: outcome instanceof AnswerLate },
+      failure: { what: `${nameOf(request)}: ${what}`, isLate: outcome instanceof AnswerLate },
     });
     if (outcome instanceof Error) return failed(outcome.message);
     const { status } = outcome;
@@ -190,8 +189,11 @@ export class UserGroup {
     return user.remember(request, outcome) ? told : failed('the answer lacks what it is to keep');
   }
 
-  #shown({ path }: UserRequest): string {
-    return path.map((part) => (typeof part === 'string' ? part : `\${${part.name}}`)).join('');
+  async #send(user: LoadUser, request: UserRequest, users: number): Promise<Outcome> {
+    const lacking = user.lacks(request);
+    if (lacking !== undefined) return new Error(`no answer has told the user ${placeName(lacking)}`);
+    const message = user.message(request, this.#host, this.#chance(user.number, users));
+    return new Promise((done) => this.#connections.send(message, done));
   }
 
   #chance(user: number, users: number): Chance {
@@ -202,4 +204,8 @@ export class UserGroup {
     const other = 1 + ((user + Math.floor(this.#random() * (among - 1))) % among);
     return { random: this.#random, unique: `${seed}-${this.#sent * parts + part}`, other };
   }
+}
+
+function nameOf(request: UserRequest | Step): string {
+  return 'name' in request ? request.name : requestName(request);
 }

@@ -1,5 +1,6 @@
 /** What is asked when nobody has written a scenario: what the application's own file says that it answers. Pure. */
 import type { App, Service, UserKey } from '../../app/model.ts';
+import { requestName } from './request-name.ts';
 import type { Headers, Scenario, Step, Users } from './scenario.ts';
 import { parseTemplate, type Template } from './template.ts';
 
@@ -11,26 +12,31 @@ const NAME = 'capacity-${user}';
 /** GET of each route, and of what the smoke requests get; each user with the key by which the router knows her. */
 export function defaultScenario(app: App): Scenario {
   const pages = app.smoke.filter(({ method, status }) => method === 'GET' && status < 400);
-  const steps = [
-    ...app.routes.map(({ path }) => step(path, keyOf(path, app))),
-    ...pages.map(({ path, headers, status }) => ({
-      ...step(path, undefined),
-      headers: Object.entries(headers).map(([name, value]) => [name.toLowerCase(), [value]] as const),
-      status,
-    })),
+  const byPath = [
+    ...app.routes.map(({ path }) => [path, step(path, keyOf(path, app))] as const),
+    ...pages.map(
+      ({ path, headers, status }) =>
+        [
+          path,
+          {
+            ...step(path, undefined),
+            headers: Object.entries(headers).map(([name, value]) => [name.toLowerCase(), [value]] as const),
+            status,
+          },
+        ] as const,
+    ),
   ];
-  const byName = new Map(steps.map((step) => [step.name, step]));
-  return chosen([...byName.values()]);
+  return chosen([...new Map<string, Step>(byPath).values()]);
 }
 
 /** The scenario of these steps only. */
 export function chosen(steps: readonly Step[]): Scenario {
-  const source = steps.map(({ name }) => name).join(', ');
+  const source = [...new Set(steps.map(({ name }) => name))].join(', ');
   return { source, target: TARGET, users: USERS, headers: [], start: [], steps, end: [] };
 }
 
 function step(path: string, key: UserKey | undefined): Step {
-  const name = `GET ${path}`;
+  const name = requestName({ method: 'GET', path: [path] });
   return { name, weight: 1, method: 'GET', path: pathWith(path, key), headers: headersWith(key), keep: {} };
 }
 

@@ -53,8 +53,18 @@ steps:
   ]);
 });
 
-test('a password in a body is not shown', () => {
-  const [problem = ''] = problemsOf('steps: [{ path: /, body: [hunter2] }]');
-  assert.match(problem, /steps\.0\.body: expected text/);
-  assert.doesNotMatch(problem, /hunter2/);
+test('what may be a password is not shown', () => {
+  for (const text of [
+    'steps: [{ path: /, body: 48151623 }]',
+    'steps: [{ path: /, headers: { x-key: 48151623 } }]',
+    'steps: [{ path: "login?key=48151623" }]',
+    'steps: ["/login?key=48151623"]',
+    'steps: [{ path: / }]\nusers: { data: { password: 48151623 } }',
+    'steps: [{ path: / }]\nusers: { choices: { pin: [48151623] } }',
+    'steps: [{ path: / }]\nusers: { add: "SET @pin = 48151623" }',
+  ]) {
+    const [problem = '', ...others] = problemsOf(text);
+    assert.match(problem, /: expected /, text);
+    assert.doesNotMatch([problem, ...others].join('\n'), /48151623/);
+  }
 });

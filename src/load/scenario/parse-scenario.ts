@@ -2,31 +2,40 @@
 import { z } from 'zod';
 import { keysIn } from '../../app/json-schema.ts';
 import { parseFile, type Judged } from '../../app/parse-file.ts';
-import { schemaFindings } from '../../app/schema-findings.ts';
+import { valueAt } from '../../app/raw-value.ts';
+import { schemaFindings, type FileKind } from '../../app/schema-findings.ts';
 import { unknownPlaces } from './known-places.ts';
+import { requestName } from './request-name.ts';
 import { scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
 import type { Headers, Scenario, Step, UserRequest } from './scenario.ts';
 import { parseTemplate } from './template.ts';
 
 type RequestInFile = ScenarioFile['start'][number];
 
+/** Below them stand passwords of users and tokens, mostly made up, but not always. */
+const SECRET_KEYS = new Set(['headers', 'body', 'data', 'choices', 'add', 'remove']);
+
 /** @param file is used in messages and reports. Throws a `FileError` with every problem, in the order of the file */
 export function parseScenario(text: string, file: string): Scenario {
   return parseFile(text, file, (data) => judge(data, file));
 }
 
-const kind = {
-  knownKeys: (path: readonly string[]) =>
-    keysIn(z.toJSONSchema(scenarioSchema, { target: 'draft-07', io: 'input' }), path),
-  notBuiltYet: () => undefined,
-  // Passwords of users and tokens, mostly made up, but not always.
-  mayBeSecret: (path: readonly string[]) => path.includes('headers') || path.at(-1) === 'body',
-};
+function kindOf(data: unknown): FileKind {
+  return {
+    knownKeys: (path) => keysIn(z.toJSONSchema(scenarioSchema, { target: 'draft-07', io: 'input' }), path),
+    notBuiltYet: () => undefined,
+    mayBeSecret: (path) => path.some((key) => SECRET_KEYS.has(key)) || hasQuery(valueAt(data, ...path)),
+  };
+}
+
+function hasQuery(value: unknown): boolean {
+  return typeof value === 'string' && value.includes('?');
+}
 
 function judge(data: unknown, file: string): Judged<Scenario> {
   const result = scenarioSchema.safeParse(data);
   const findings = [
-    ...(result.success ? [] : schemaFindings(result.error.issues, data, kind)),
+    ...(result.success ? [] : schemaFindings(result.error.issues, data, kindOf(data))),
     ...unknownPlaces(data),
   ];
   return result.success && findings.length === 0
@@ -48,7 +57,8 @@ function toScenario({ users, headers, start, steps, end, target }: ScenarioFile,
 }
 
 function toStep({ name, weight, ...request }: ScenarioFile['steps'][number]): Step {
-  return { ...toRequest(request), name: name ?? `${request.method} ${request.path}`, weight };
+  const asked = toRequest(request);
+  return { ...asked, name: name ?? requestName(asked), weight };
 }
 
 function toRequest({ method, path, headers, body, status, keep }: RequestInFile): UserRequest {

@@ -1,0 +1,96 @@
+/** Users against a small server: what they send when, and what is told when it goes wrong. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { test, type TestContext } from 'node:test';
+import { parseScenario } from './scenario/parse-scenario.ts';
+import { UserGroup } from './user-group.ts';
+
+/** @returns the users, and what the server was asked, such as `GET /` */
+async function played(
+  t: TestContext,
+  text: string,
+  answer: (response: ServerResponse, request: string) => unknown,
+): Promise<{ group: UserGroup; asked: string[] }> {
+  const scenario = parseScenario(text, 'test');
+  const asked: string[] = [];
+  const server = createServer(({ method, url }, response) => {
+    asked.push(`${method} ${url}`);
+    answer(response, `${method} ${url}`);
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const group = new UserGroup({ scenario, url, part: 0, parts: 1, seed: 1 });
+  t.after(() => {
+    group.close();
+    server.close();
+  });
+  return { group, asked };
+}
+
+const ORDERS = `steps:
+  - { method: POST, path: /orders, keep: { id: id } }
+  - { path: '/orders/\${id}', weight: 1000000 }
+end: [{ method: DELETE, path: '/orders/\${id}' }]
+`;
+
+test('a user takes a step only when she knows what it needs, and ends only what she has', async (t) => {
+  const { group, asked } = await played(t, ORDERS, (response) => response.end('{"id":7}'));
+  await group.start(3);
+  assert.deepEqual([await group.act(1), await group.act(1)], [undefined, undefined]);
+  assert.deepEqual(await group.end(), []);
+  assert.deepEqual(asked, ['POST /orders', 'GET /orders/7', 'DELETE /orders/7']);
+});
+
+test('so does a user who asks in turn, whatever text she has kept', async (t) => {
+  const { group, asked } = await played(t, ORDERS, (response) => response.end('{"id":"\\ud800"}'));
+  await group.start(1);
+  await group.actInTurn(1);
+  await group.actInTurn(1);
+  assert.deepEqual(asked, ['POST /orders', 'GET /orders/%EF%BF%BD']);
+});
+
+const LOG_IN = `start:
+  - { method: POST, path: '/login?api_key=SECRET', keep: { id: id } }
+  - { path: '/members/\${id}' }
+steps: [{ path: '/members/\${id}?api_key=SECRET' }]
+end: [{ method: DELETE, path: /login }]
+`;
+
+test('a log-in that is refused is what is told, without its query', async (t) => {
+  const { group, asked } = await played(t, LOG_IN, (response) => response.writeHead(401).end());
+  assert.deepEqual(await group.start(500), ['POST /login: 401']);
+  assert.ok(asked.length <= 20, `${asked.length} have tried`);
+  assert.deepEqual(await group.act(1), {
+    what: 'GET /members/${id}: no answer has told the user ${id}',
+    isLate: false,
+  });
+  assert.deepEqual(await group.end(), []);
+  assert.deepEqual(new Set(asked), new Set(['POST /login?api_key=SECRET']), 'nobody logs out');
+});
+
+const LEAVE = 'steps: [{ path: / }]\nend: [{ path: /cart }, { path: /logout }]';
+
+test('when answers stay away, the other users do not try to end', async (t) => {
+  const { group, asked } = await played(t, LEAVE, () => group.abandon());
+  await group.start(500);
+  assert.deepEqual(await group.end(), ['GET /cart: given up']);
+  assert.ok(asked.length <= 20, `${asked.length} have tried`);
+});
+
+test('users whose end is refused keep nobody from ending', async (t) => {
+  const { group, asked } = await played(t, LEAVE, (response) => response.writeHead(401).end());
+  await group.start(50);
+  assert.deepEqual(await group.end(), ['GET /cart: 401', 'GET /logout: 401']);
+  assert.equal(asked.length, 100);
+});
+
+test('only the status 503 is tried again, not a path with that number', async (t) => {
+  const text = 'start: [{ path: /items/503 }]\nsteps: [{ path: / }]';
+  const { group, asked } = await played(t, text, (response) =>
+    response.writeHead(asked.length === 1 ? 503 : 404).end(),
+  );
+  assert.deepEqual(await group.start(1), ['GET /items/503: 404']);
+  assert.equal(asked.length, 2);
+});
