@@ -4,12 +4,11 @@ import {
   inBody,
   inHeader,
   inPath,
-  placesIn,
   type Lookup,
   type Place,
   type Template,
 } from './scenario/template.ts';
-import type { Headers, Scenario, UserRequest } from './scenario/scenario.ts';
+import { placesOf, type Headers, type Scenario, type UserRequest } from './scenario/scenario.ts';
 import type { Answer } from './answer-reader.ts';
 import type { Message } from './connections.ts';
 import { parseCookie } from './cookie.ts';
@@ -40,10 +39,9 @@ export class LoadUser {
   }
 
   /** A place in the request that no answer has told her yet. */
-  lacks({ path, headers, body = [] }: UserRequest): Place | undefined {
+  lacks(request: UserRequest): Place | undefined {
     const lookup = this.#lookup(ANY_CHANCE);
-    const places = [path, body, ...headers.map(([, value]) => value)].flatMap(placesIn);
-    return places.find((place) => lookup(place) === undefined);
+    return placesOf(request).find((place) => lookup(place) === undefined);
   }
 
   /** The request as it is sent to `host`, unless it names another. @throws when she `lacks` something for it */

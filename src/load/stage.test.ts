@@ -1,7 +1,7 @@
 /** A stage by a clock that moves only while the load sleeps. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { merged, percentile } from './latencies.ts';
+import { merged, newHistogram, percentile, record } from './latencies.ts';
 import type { StagePart } from './messages.ts';
 import { Stage } from './stage.ts';
 
@@ -66,4 +66,13 @@ test('requests become due while no answer comes', async () => {
 test('latency counts from when a request was due, also when the load itself stood still', async () => {
   const { sent, longest } = await played({ rate: 95, within: 200, standsStill: 50 });
   assert.deepEqual([sent, Math.round(longest)], [9, 50]);
+});
+
+test('a share with a fraction sees the slow answers that a whole one does not', () => {
+  const latencies = newHistogram();
+  for (let answer = 0; answer < 1_000; answer += 1) record(latencies, answer < 5 ? 500 : 1);
+  assert.deepEqual(
+    [99, 99.9].map((share) => Math.round(percentile(latencies, share))),
+    [1, 500],
+  );
 });

@@ -31,3 +31,10 @@ smoke: [{ path: /about, headers: { Accept: text/html } }, { path: /missing, stat
     ],
   );
 });
+
+test('pages that differ in their query are all asked, and the query is not shown', () => {
+  const smoke = "smoke: [{ path: '/a?key=1' }, { path: '/a?key=2' }]";
+  const app = parseApp(`name: shop\nservices: { web: { run: web } }\n${smoke}`, 'holdfast.yaml');
+  const { source, steps } = defaultScenario(app);
+  assert.deepEqual([source, steps.length], ['GET /, GET /a', 3]);
+});

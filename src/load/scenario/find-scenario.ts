@@ -1,21 +1,12 @@
 /** The scenario file of an application, or requests that were recorded. */
-import { access } from 'node:fs/promises';
+import { access, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { readText, shortName } from '../../app/load.ts';
-import { readAccessLog } from './access-log.ts';
-import { readArchive } from './http-archive.ts';
-import { parseScenario } from './parse-scenario.ts';
-import { recordedScenario } from './recorded-scenario.ts';
+import { UserError } from '../../app/failure.ts';
+import { shortName } from '../../app/load.ts';
+import { readScenario } from './read-scenario.ts';
 import type { Scenario } from './scenario.ts';
 
 export const SCENARIO_FILE_NAME = 'capacity.yaml';
-
-const RECORDED = [
-  [/\.har$/i, readArchive],
-  [/\.log(\.\d+)?$/i, readAccessLog],
-] as const;
-/** Recordings hold the answers, too; bytes. */
-const MOST_RECORDED = 256 * 1_048_576;
 
 /**
  * The file that is named, or `capacity.yaml` beside `holdfast.yaml`; undefined when there is neither.
@@ -27,11 +18,10 @@ export async function findScenario(
 ): Promise<Scenario | undefined> {
   const file = named === undefined ? join(folder, SCENARIO_FILE_NAME) : resolve(cwd, named);
   if (named === undefined && !(await isThere(file))) return undefined;
-  const name = shortName(file, cwd);
-  const read = RECORDED.find(([ending]) => ending.test(file))?.[1];
-  return read === undefined
-    ? parseScenario(await readText(file), name)
-    : recordedScenario(read(await readText(file, MOST_RECORDED), name), name);
+  const content = await readFile(file).catch((cause: NodeJS.ErrnoException) => {
+    throw new UserError(`${file} cannot be read (${cause.code ?? cause.message}).`, { cause });
+  });
+  return readScenario(content, shortName(file, cwd));
 }
 
 async function isThere(file: string): Promise<boolean> {

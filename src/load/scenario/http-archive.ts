@@ -1,94 +1,82 @@
 /**
  * Requests that a browser has recorded, as its developer tools save them: an HTTP Archive (HAR 1.2). Pure.
  */
-import { z } from 'zod';
 import { UserError } from '../../app/failure.ts';
-import type { RecordedRequest, Recording } from './recorded-scenario.ts';
+import { counted } from '../../app/words.ts';
+import { answered, entriesOf, isRedirect, requestOf, type Entry } from './archive-entries.ts';
+import { visitOf, type Visit } from './archive-visit.ts';
+import type { Recording } from './recorded-scenario.ts';
 
-const nameAndValue = z.object({ name: z.string(), value: z.string() });
-const entrySchema = z.object({
-  startedDateTime: z.string(),
-  request: z.object({
-    method: z.string(),
-    url: z.string(),
-    headers: z.array(nameAndValue).default([]),
-    postData: z.object({ text: z.string().optional() }).optional(),
-  }),
-  response: z.object({ status: z.number(), headers: z.array(nameAndValue).default([]) }),
-});
-const archiveSchema = z.object({ log: z.object({ entries: z.array(entrySchema) }) });
-type Entry = z.output<typeof entrySchema>;
-
-/** The load has its own: of the connection, of the browser's memory, and of where the page was. */
-const LEFT_OUT =
-  /^(?::|host$|connection$|content-length$|cookie$|accept-encoding$|transfer-encoding$|origin$|referer$|if-|sec-|upgrade)/i;
-const SAFE = new Set(['GET', 'HEAD', 'OPTIONS']);
 /** A user thinks for 10 ms to an hour. */
 const THINK = { least: 10, most: 3_600_000 };
+const STATIC_FILE = /\.(?:m?js|css|map|woff2?|[ot]tf|png|jpe?g|gif|svg|webp|avif|ico)$/i;
 
 /** @param file as messages name it. @throws UserError when it holds no requests that an application answered */
 export function readArchive(text: string, file: string): Recording {
-  const entries = ofOneHost(entriesOf(text, file).filter(isAnswered));
+  const all = entriesOf(text, file).filter(isAnswered);
+  const host = ownHost(all);
+  const entries = all.filter((entry) => hostOf(entry) === host);
   const [first] = entries;
   const last = entries.at(-1);
   if (first === undefined || last === undefined)
     throw new UserError(
       `${file} has no request that was answered. Record some in the browser, and save them again.`,
     );
-  const logIn = entries.findLastIndex(isLogIn) + 1;
-  const requests = entries.map(requestOf);
-  const steps = requests.slice(logIn);
+  const visit = withSteps(visitOf(entries));
   const pause = (Date.parse(last.startedDateTime) - Date.parse(first.startedDateTime)) / (entries.length - 1);
   const think = Math.round(Math.min(THINK.most, Math.max(THINK.least, pause)));
   return {
-    start: requests.slice(0, logIn),
-    // Whoever recorded only the log-in wants to know how many can log in.
-    steps: steps.length > 0 ? steps : requests,
+    start: visit.start.map(requestOf),
+    steps: visit.steps.map(requestOf),
+    end: visit.end.map(requestOf),
+    note: `${file}, requests to ${hostOf(first)}: ${understood(visit, entries)}`,
     ...(entries.length > 1 && Number.isFinite(think) ? { think } : {}),
   };
 }
 
-function entriesOf(text: string, file: string): readonly Entry[] {
-  const wrong = (why: string, cause?: unknown): UserError =>
-    new UserError(
-      `${file} is no HTTP Archive: ${why}. Save the requests as HAR in the browser's developer tools.`,
-      { cause },
-    );
-  let data: unknown;
-  try {
-    data = JSON.parse(text);
-  } catch (error) {
-    throw wrong('it is not JSON', error);
-  }
-  const found = archiveSchema.safeParse(data);
-  if (found.success) return found.data.log.entries;
-  const [issue] = found.error.issues;
-  throw wrong(`${issue?.path.join('.') ?? ''} is missing or of another kind`);
+/** Whoever recorded only the log-in wants to know how many can log in. */
+function withSteps(visit: Visit): Visit {
+  if (visit.steps.length > 0) return visit;
+  return { ...visit, steps: visit.start.length > 0 ? visit.start : visit.end };
+}
+
+function understood({ start, steps, end }: Visit, entries: readonly Entry[]): string {
+  const counts = `${start.length} sent once, ${steps.length} repeated, ${end.length} sent at the end`;
+  if (start.length > 0) return counts;
+  const changes = steps.filter(({ request }) => request.method === 'POST').length;
+  if (changes === 0 || entries.some((entry) => answered(entry, 'set-cookie').length > 0)) return counts;
+  return (
+    `${counts}\nNo answer in it sets a cookie, so no log-in is seen, and users repeat ${counted(changes, 'POST')}. ` +
+    'If you logged in, save the HAR "with sensitive data", or write a scenario.'
+  );
 }
 
 function isAnswered({ request, response: { status } }: Entry): boolean {
   return /^https?:/.test(request.url) && URL.canParse(request.url) && status >= 200 && status < 400;
 }
 
-/** Pages also load fonts and figures from elsewhere. */
-function ofOneHost(entries: readonly Entry[]): readonly Entry[] {
-  const byHost = Map.groupBy(entries, ({ request }) => new URL(request.url).host);
-  return [...byHost.values()].toSorted((one, other) => other.length - one.length)[0] ?? [];
+/**
+ * Pages also load fonts and figures from elsewhere. So it is the host of the first document, unless that only leads
+ * to another. A recording that began on an open page has none: then it is the host that is asked most for other things than files.
+ */
+function ownHost(entries: readonly Entry[]): string | undefined {
+  const answering = new Set(entries.filter((entry) => !isRedirect(entry)).map(hostOf));
+  const first = entries.find((entry) => isDocument(entry) && answering.has(hostOf(entry)));
+  if (first !== undefined) return hostOf(first);
+  const calls = entries.filter(({ request }) => !STATIC_FILE.test(new URL(request.url).pathname));
+  const byHost = Map.groupBy(calls.length > 0 ? calls : entries, hostOf);
+  return [...byHost].toSorted(([, one], [, other]) => other.length - one.length)[0]?.[0];
 }
 
-/** It changes something, and the user is another one from then on. */
-function isLogIn({ request, response }: Entry): boolean {
-  return (
-    !SAFE.has(request.method) && response.headers.some(({ name }) => name.toLowerCase() === 'set-cookie')
-  );
+/** The browser says so where it knows it: frames and counters of visits are HTML, too. */
+function isDocument(entry: Entry): boolean {
+  const { request, response } = entry;
+  const asked = request.headers.find(({ name }) => name.toLowerCase() === 'sec-fetch-dest');
+  if (asked !== undefined) return asked.value === 'document';
+  const types = [response.content?.mimeType ?? '', ...answered(entry, 'content-type')];
+  return request.method === 'GET' && types.some((type) => /^text\/html\b/i.test(type));
 }
 
-function requestOf({ request: { method, url, headers, postData } }: Entry): RecordedRequest {
-  const { pathname, search } = new URL(url);
-  return {
-    method,
-    path: pathname + search,
-    headers: headers.flatMap(({ name, value }) => (LEFT_OUT.test(name) ? [] : [[name, value] as const])),
-    ...(postData?.text === undefined ? {} : { body: postData.text }),
-  };
+function hostOf({ request }: Entry): string {
+  return new URL(request.url).host;
 }

@@ -68,3 +68,27 @@ test('what may be a password is not shown', () => {
     assert.doesNotMatch([problem, ...others].join('\n'), /48151623/);
   }
 });
+
+test('a target may have fractions, and may allow no error', () => {
+  const targetOf = (target: string): unknown =>
+    parseScenario(`target: ${target}\nsteps: [{ path: / }]`, 'a').target;
+  assert.deepEqual(targetOf('{ share: 99.9%, errors: 0.1% }'), { within: 200, share: 99.9, errors: 0.1 });
+  assert.deepEqual(targetOf('{ share: 100%, errors: 0% }'), { within: 200, share: 100, errors: 0 });
+  for (const wrong of ['share: 0%', 'share: 100.1%', 'share: 99.9', 'errors: -1%', 'errors: 1.%'])
+    assert.match(
+      problemsOf(`target: { ${wrong} }\nsteps: [{ path: / }]`).join(),
+      /expected a percentage from/,
+    );
+});
+
+test('a step that waits for what only it keeps is refused, and a chain of steps is not', () => {
+  const steps = `steps:
+  - { path: '/c/\${b}' }
+  - { path: '/b/\${a}', keep: { b: b } }
+  - { path: /a, keep: { a: a } }
+`;
+  assert.deepEqual(problemsOf(steps), []);
+  assert.deepEqual(problemsOf(`${steps}  - { path: '/page/\${next}', keep: { next: next } }`), [
+    'capacity.yaml:5:5  steps.3: no user can ever take this step; expected a request in start, or a step that can be taken without it, that keeps "next"',
+  ]);
+});

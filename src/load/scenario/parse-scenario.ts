@@ -8,6 +8,7 @@ import { unknownPlaces } from './known-places.ts';
 import { requestName } from './request-name.ts';
 import { scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
 import type { Headers, Scenario, Step, UserRequest } from './scenario.ts';
+import { stuckSteps } from './stuck-steps.ts';
 import { parseTemplate } from './template.ts';
 
 type RequestInFile = ScenarioFile['start'][number];
@@ -38,9 +39,10 @@ function judge(data: unknown, file: string): Judged<Scenario> {
     ...(result.success ? [] : schemaFindings(result.error.issues, data, kindOf(data))),
     ...unknownPlaces(data),
   ];
-  return result.success && findings.length === 0
-    ? { value: toScenario(result.data, file), findings }
-    : { findings };
+  if (!result.success || findings.length > 0) return { findings };
+  const value = toScenario(result.data, file);
+  const stuck = stuckSteps(value);
+  return stuck.length === 0 ? { value, findings } : { findings: stuck };
 }
 
 function toScenario({ users, headers, start, steps, end, target }: ScenarioFile, source: string): Scenario {

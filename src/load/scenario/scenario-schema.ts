@@ -6,11 +6,11 @@ import {
   headerName,
   httpPath,
   mapOf,
-  percent,
   text,
   variableName,
   wholeNumber,
 } from '../../app/schema-terms.ts';
+import { share } from './share-term.ts';
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 const MOST_REQUESTS = 100;
@@ -72,8 +72,8 @@ const users = group('count, think and more', {
 export const scenarioSchema = group('steps and more', {
   target: group('within, share and errors', {
     within: duration('1ms', '60s', '200ms'),
-    share: percent('99%').prefault('99%'),
-    errors: percent('1%').prefault('1%'),
+    share: share(1, '99.9%').prefault('99%'),
+    errors: share(0, '0.1%').prefault('1%'),
   }).prefault({}),
   users: users.prefault({}),
   headers,

@@ -1,9 +1,11 @@
 /** What users do, as the load is made of it. All durations are milliseconds. */
-import type { Template } from './template.ts';
+import { placesIn, type Place, type Template } from './template.ts';
 
 export interface Scenario {
   /** What it is, for people: the file, or the requests that were chosen without one. */
   readonly source: string;
+  /** How a recording was understood, for people. */
+  readonly note?: string;
   readonly target: Target;
   readonly users: Users;
   /** Of each request; one that names what is not known yet is left out. */
@@ -57,4 +59,9 @@ export interface Step extends UserRequest {
   readonly name: string;
   /** How often, compared with the others. */
   readonly weight: number;
+}
+
+/** Of a request itself; the headers of the whole scenario are left out while they can't be filled in. */
+export function placesOf({ path, headers, body = [] }: UserRequest): Place[] {
+  return [path, body, ...headers.map(([, value]) => value)].flatMap(placesIn);
 }

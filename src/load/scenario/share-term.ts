@@ -1,0 +1,16 @@
+/** A percentage of a target. Unlike those of `holdfast.yaml` it may have a fraction: goals are written as 99.9%. */
+import { z } from 'zod';
+import type { QuantitySchema } from '../../app/schema-terms.ts';
+
+const PATTERN = /^[0-9]{1,3}(\.[0-9]{1,3})?%$/;
+
+/** From `least` to 100, a number once parsed. */
+export function share(least: number, example: string): QuantitySchema {
+  const error = `a percentage from ${least}% to 100% with at most three decimals, such as ${example}`;
+  const isRight = (text: string): boolean =>
+    PATTERN.test(text) && Number.parseFloat(text) >= least && Number.parseFloat(text) <= 100;
+  return z
+    .string({ error })
+    .refine(isRight, { error })
+    .transform((text) => Number.parseFloat(text));
+}

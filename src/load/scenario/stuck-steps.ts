@@ -1,0 +1,23 @@
+/** Steps that no user would ever take, since they wait for each other or for themselves. Pure. */
+import type { Finding } from '../../app/finding.ts';
+import { placesOf, type Scenario, type UserRequest } from './scenario.ts';
+import { GIVEN_NAMES, type Place } from './template.ts';
+
+export function stuckSteps({ users, start, steps }: Scenario): Finding[] {
+  const kept = ({ keep }: UserRequest): string[] => Object.keys(keep);
+  const given = [...GIVEN_NAMES, ...Object.keys(users.data), ...Object.keys(users.choices)];
+  const known = new Set([...given, ...start.flatMap(kept)]);
+  const lacking = (step: UserRequest): Place | undefined =>
+    placesOf(step).find(({ name }) => !known.has(name));
+  for (let before = 0; before < known.size;) {
+    before = known.size;
+    for (const name of steps.filter((step) => lacking(step) === undefined).flatMap(kept)) known.add(name);
+  }
+  return steps.flatMap((step, at): Finding[] => {
+    const name = lacking(step)?.name;
+    if (name === undefined) return [];
+    const expected = `a request in start, or a step that can be taken without it, that keeps "${name}"`;
+    const message = `no user can ever take this step; expected ${expected}`;
+    return [{ path: ['steps', String(at)], part: 'value', message, expected }];
+  });
+}
