@@ -37,6 +37,7 @@ export interface LoadHealth {
 export class Load {
   readonly #processes: readonly ChildProcess[];
   readonly #share: number;
+  #hasUsers = false;
 
   private constructor(processes: readonly ChildProcess[], share: number) {
     this.#processes = processes;
@@ -61,12 +62,19 @@ export class Load {
     return new Load(processes, about.scenario.target.share);
   }
 
+  /** Whether users were started since they last ended. */
+  get hasUsers(): boolean {
+    return this.#hasUsers;
+  }
+
   /** Users up to this number start who have not. @returns what went wrong */
   async startUsers(users: number): Promise<readonly string[]> {
+    this.#hasUsers = true;
     return problemsIn(await this.#all({ do: 'start', users }));
   }
 
   async endUsers(): Promise<readonly string[]> {
+    this.#hasUsers = false;
     return problemsIn(await this.#all({ do: 'end' }));
   }
 

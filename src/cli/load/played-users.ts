@@ -20,38 +20,56 @@ export interface UsersPlace {
   /** Aborted when it is to end, and when it is to end at once. */
   readonly interrupted: AbortSignal;
   readonly hurried: AbortSignal;
+  /** Where people are told what goes on; without it that of the process. */
+  readonly stderr?: { write(text: string): unknown };
 }
 
 /** Calls `work` with the users in the database, none of whom has started yet. However it ends, they leave. */
 export async function withUsers<Result>(
-  { scenario, tested, interrupted, hurried }: UsersPlace,
+  place: UsersPlace,
   work: (load: Load) => Promise<Result>,
 ): Promise<Result> {
+  const { scenario, tested, interrupted } = place;
+  if (scenario.note !== undefined) tell(place, scenario.note);
   return withData(scenario.users, tested.database?.writer, async () => {
     const load = startLoad(scenario, tested.url);
     const stop = (): void => load.stop();
     interrupted.addEventListener('abort', stop);
+    // While the users were added to the database.
+    if (interrupted.aborted) stop();
     try {
       return await work(load);
     } finally {
       interrupted.removeEventListener('abort', stop);
-      await ended(load, hurried);
+      await ended(load, place);
     }
   });
 }
 
 /** Whoever is in a hurry does not wait until every user has said that she goes. */
-async function ended(load: Load, hurried: AbortSignal): Promise<void> {
+async function ended(load: Load, place: UsersPlace): Promise<void> {
+  const { hurried } = place;
   const close = (): void => void load.close();
   hurried.addEventListener('abort', close);
   try {
-    await load.endUsers();
+    if (!hurried.aborted) await leave(load, place);
   } catch (error) {
     if (!hurried.aborted) throw error;
   } finally {
     hurried.removeEventListener('abort', close);
     await load.close();
   }
+}
+
+async function leave(load: Load, place: UsersPlace): Promise<void> {
+  if (!load.hasUsers || place.scenario.end.length === 0) return;
+  tell(place, `users leave; Ctrl-C ${place.interrupted.aborted ? 'again' : 'twice'} to hurry`);
+  const problems = await load.endUsers();
+  if (problems.length > 0) tell(place, `not all users could leave: ${problems.join('; ')}`);
+}
+
+function tell({ stderr = process.stderr }: UsersPlace, text: string): void {
+  stderr.write(`${text}\n`);
 }
 
 function startLoad(scenario: Scenario, url: string): Load {

@@ -1,0 +1,67 @@
+/** How users leave, with a real process that makes the load and a small server. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { test, type TestContext } from 'node:test';
+import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
+import { withUsers } from '../../src/cli/load/played-users.ts';
+
+const scenario = parseScenario('start: [{ path: /in }]\nsteps: [{ path: / }]\nend: [{ path: /out }]', 'test');
+
+async function placeWith(t: TestContext, answer: RequestListener) {
+  const server = createServer(answer).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  t.after(() => server.close());
+  const [asked, told]: [unknown[], string[]] = [[], []];
+  server.on('request', ({ url }) => asked.push(url));
+  const [first, second] = [new AbortController(), new AbortController()];
+  const place = {
+    scenario,
+    tested: { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
+    interrupted: first.signal,
+    hurried: second.signal,
+    stderr: { write: (text: string) => told.push(text) },
+  };
+  return { place, asked, told, ctrlC: () => (first.signal.aborted ? second : first).abort() };
+}
+
+test('it is told how a recording was understood, that users leave, and what went wrong then', async (t) => {
+  const { place, told } = await placeWith(t, ({ url }, response) =>
+    response.writeHead(url === '/in' ? 200 : 500).end(),
+  );
+  await withUsers({ ...place, scenario: { ...scenario, note: '1 repeated' } }, (load) => load.startUsers(2));
+  assert.deepEqual(told, [
+    '1 repeated\n',
+    'users leave; Ctrl-C twice to hurry\n',
+    'not all users could leave: GET /out: 500\n',
+  ]);
+});
+
+test('a second Ctrl-C counts also when it comes before the users leave', async (t) => {
+  const { place, asked, told, ctrlC } = await placeWith(t, (_, response) => response.end());
+  await withUsers(place, async (load) => {
+    await load.startUsers(1);
+    ctrlC();
+    ctrlC();
+  });
+  assert.deepEqual([asked, told], [['/in'], []]);
+});
+
+test('a second Ctrl-C ends the wait for an application that hangs', async (t) => {
+  const { place, told, ctrlC } = await placeWith(t, ({ url }, response) =>
+    url === '/in' ? response.end() : ctrlC(),
+  );
+  await withUsers(place, async (load) => {
+    await load.startUsers(1);
+    ctrlC();
+  });
+  assert.deepEqual(told, ['users leave; Ctrl-C again to hurry\n']);
+});
+
+test('after a Ctrl-C that came before the load was there, nobody starts', async (t) => {
+  const { place, asked, ctrlC } = await placeWith(t, (_, response) => response.end());
+  ctrlC();
+  await withUsers(place, (load) => load.startUsers(1));
+  assert.deepEqual(asked, []);
+});
