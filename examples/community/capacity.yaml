@@ -19,7 +19,7 @@ users:
       INSERT INTO members (email, name, password_hash, balance_cents)
       SELECT CONCAT('load-', seq, '@example.org'), CONCAT('Member ', seq),
       '$scrypt$ln=4,r=8,p=1$AAAAAAAAAAAAAAAAAAAAAA$VnIs26vEN5b2eubhb5OHRxEn4rNWGr1n44VFpcCm9b8', 100000
-      FROM seq_1_to_5000
+      FROM seq_1_to_1000000 WHERE seq <= @users
   remove:
     - DELETE FROM transfers WHERE from_member IN (SELECT id FROM members WHERE email LIKE 'load-%@example.org')
     - DELETE FROM members WHERE email LIKE 'load-%@example.org'

@@ -3,6 +3,7 @@
  * called: the small processes beside every instance on a cluster need little of it.
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
+import { MOST_USERS } from '../load/scenario/scenario.ts';
 import type { AddVerb, CommonOptions, VerbContext } from './verb.ts';
 import type { CapacityOptions } from './capacity/capacity.ts';
 import type { ChangeOptions } from './change.ts';
@@ -215,6 +216,11 @@ function addProving(add: AddVerb): void {
       '--scenario <file>',
       'what users do: YAML, or recorded in a .har or .log (default: capacity.yaml beside holdfast.yaml, or GET of each route)',
     )
+    .option(
+      '--users <number>',
+      'how many users there are at most (default: users.count of the scenario)',
+      userCount,
+    )
     .option('--for <time>', 'about how long it is measured', '4m')
     .option('--yes', "also an installation that isn't marked with `testing: true`")
     .addOption(new Option('--load', 'make the load, for the process that has started this one').hideHelp());
@@ -283,5 +289,11 @@ function addParts(add: AddVerb): void {
 
 function count(text: string): number {
   if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError('a whole number is expected');
+  return Number(text);
+}
+
+function userCount(text: string): number {
+  if (!/^[1-9]\d{0,6}$/.test(text) || Number(text) > MOST_USERS)
+    throw new InvalidArgumentError(`a whole number from 1 to ${MOST_USERS} is expected`);
   return Number(text);
 }

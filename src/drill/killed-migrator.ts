@@ -16,7 +16,7 @@ import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions, connectionUrl, parseConnectionUrl } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
-import { leaveDatabase } from '../load/leave-database.ts';
+import { leaveDatabase } from '../database/leave-database.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
 import { requireFreeSchema } from './writes.ts';
 

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationError } from '../app/failure.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
-import { leaveDatabase } from '../load/leave-database.ts';
+import { leaveDatabase } from '../database/leave-database.ts';
 import { requireFreeSchema, untilAcknowledged, WRITE_PAUSE, WRITES_TIMEOUT, type Writes } from './writes.ts';
 
 const TABLE = `${DRILL_SCHEMA}.written`;

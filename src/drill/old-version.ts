@@ -5,7 +5,7 @@ import { messageOf } from '../app/failure.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';
-import { leaveDatabase } from '../load/leave-database.ts';
+import { leaveDatabase } from '../database/leave-database.ts';
 import { WRITE_PAUSE, WRITES_TIMEOUT } from './writes.ts';
 
 const STATEMENTS = [

@@ -1,9 +1,10 @@
 /** The users of a scenario in the database: put there before the load, and taken away after it. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { abortable } from '../app/abortable.ts';
 import { messageOf, OperationError, UserError } from '../app/failure.ts';
 import { connectionOptions } from '../database/connection-url.ts';
-import { leaveDatabase } from './leave-database.ts';
+import { leaveDatabase } from '../database/leave-database.ts';
 import type { Users } from './scenario/scenario.ts';
 
 /** How long the database may be away; ms. */
@@ -12,69 +13,97 @@ const CONNECT_PAUSE = 500;
 /** How often rows are removed until that works, and the pause between; ms. */
 const REMOVE_TRIES = 5;
 const REMOVE_PAUSE = 1_000;
+/** How long the database is still waited for when somebody is in a hurry; ms. */
+const IN_A_HURRY = 5_000;
 /** So much of a statement says which one it is. */
 const SHOWN = 200;
 
+const LEFT = 'users of the scenario may be left in it; the next run removes them';
+
+export interface DataPlace {
+  /** Of an account that may change rows. */
+  readonly url: string | undefined;
+  readonly hurried: AbortSignal;
+}
+
+interface Database {
+  readonly url: string;
+  /** Nobody waits for it any longer. */
+  readonly givenUp: AbortSignal;
+}
+
 /**
  * Does `work` with the users of the scenario in the database. What an earlier run has left of them is removed first.
- * @param url of an account that may change rows. @throws UserError for a statement that the server refuses
+ * @throws UserError for a statement that the server refuses
  */
 export async function withData<Result>(
   users: Users,
-  url: string | undefined,
+  { url, hurried }: DataPlace,
   work: () => Promise<Result>,
 ): Promise<Result> {
   if (users.add.length === 0 && users.remove.length === 0) return work();
   if (url === undefined)
     throw new UserError('the scenario adds users to a database, and the application has none');
-  const remove = (): Promise<void> => removed(users, url);
-  await remove();
+  const database = { url, givenUp: soonAfter(hurried) };
+  await removed(users, database);
   try {
-    await carryOut(url, users.add, users.count);
+    await carryOut(database, users.add, users.count);
     return await work();
   } finally {
-    await remove();
+    await removed(users, database);
   }
 }
 
+function soonAfter(hurried: AbortSignal): AbortSignal {
+  const late = new AbortController();
+  const reason = new OperationError(`the database was not waited for, so ${LEFT}`);
+  const begin = (): unknown => setTimeout(() => late.abort(reason), IN_A_HURRY).unref();
+  if (hurried.aborted) begin();
+  else hurried.addEventListener('abort', begin, { once: true });
+  return late.signal;
+}
+
 /** The application may still be busy with what the users have sent last, and add rows meanwhile. */
-async function removed({ remove, count }: Users, url: string): Promise<void> {
+async function removed({ remove, count }: Users, database: Database): Promise<void> {
   for (let attempt = 1; ; attempt += 1)
     try {
-      return await carryOut(url, remove, count);
+      return await carryOut(database, remove, count);
     } catch (error) {
-      if (attempt === REMOVE_TRIES) throw error;
+      if (attempt === REMOVE_TRIES || !(error instanceof UserError)) throw error;
       await sleep(REMOVE_PAUSE);
     }
 }
 
-async function carryOut(url: string, statements: readonly string[], count: number): Promise<void> {
-  const sql = await connected(url);
+async function carryOut(database: Database, statements: readonly string[], count: number): Promise<void> {
+  const sql = await connected(database);
   try {
-    await sql.query('SET @users = ?', [count]);
-    for (const statement of statements)
-      await sql.query(statement).catch((cause: unknown) => {
-        const beginning = statement.length <= SHOWN ? statement : `${statement.slice(0, SHOWN)}...`;
-        throw new UserError(
-          `the database refuses a statement of the scenario: ${messageOf(cause)}\n  ${beginning}`,
-        );
-      });
+    for (const statement of [`SET @users = ${count}`, ...statements])
+      await abortable(sql.query(statement).catch(refusalOf(statement)), database.givenUp);
   } finally {
     await leaveDatabase(sql);
   }
 }
 
+function refusalOf(statement: string): (cause: unknown) => never {
+  const beginning = statement.length <= SHOWN ? statement : `${statement.slice(0, SHOWN)}...`;
+  return (cause) => {
+    throw new UserError(
+      `the database refuses a statement of the scenario: ${messageOf(cause)}\n  ${beginning}`,
+    );
+  };
+}
+
 /** After the load the server may still be busy, or another one just be taking over. */
-async function connected(url: string): Promise<Connection> {
+async function connected({ url, givenUp }: Database): Promise<Connection> {
   const giveUp = performance.now() + CONNECT_TIMEOUT;
   for (;;)
     try {
+      givenUp.throwIfAborted();
       return await createConnection(connectionOptions(url));
     } catch (cause) {
+      givenUp.throwIfAborted();
       if (performance.now() > giveUp)
-        throw new OperationError('the database does not answer, so users of the scenario may be left in it', {
-          cause,
-        });
+        throw new OperationError(`the database does not answer, so ${LEFT}`, { cause });
       await sleep(CONNECT_PAUSE);
     }
 }

@@ -94,3 +94,13 @@ test('only the status 503 is tried again, not a path with that number', async (t
   assert.deepEqual(await group.start(1), ['GET /items/503: 404']);
   assert.equal(asked.length, 2);
 });
+
+test('a user whose start has failed tries again when users are to start, and the others do not', async (t) => {
+  const statuses = [500];
+  const text = 'start: [{ method: POST, path: /login }]\nsteps: [{ path: / }]';
+  const { group, asked } = await played(t, text, (response) =>
+    response.writeHead(statuses.pop() ?? 200).end(),
+  );
+  assert.deepEqual([await group.start(3), await group.start(3)], [['POST /login: 500'], []]);
+  assert.equal(asked.length, 4);
+});

@@ -39,6 +39,8 @@ export class UserGroup {
   readonly #users: LoadUser[] = [];
   /** Those for whom nothing of `start` has worked: they have nothing to end. */
   readonly #outside = new Set<LoadUser>();
+  /** Those for whom some of it has not. */
+  readonly #unfinished = new Set<LoadUser>();
   readonly #random: () => number;
   #sent = 0;
   #turn = 0;
@@ -61,18 +63,17 @@ export class UserGroup {
     return Math.floor((users + parts - 1 - part) / parts);
   }
 
-  /** Users up to this number start who have not. @returns what went wrong */
+  /** Users up to this number start who have not, also those who have tried in vain. @returns what went wrong */
   async start(users: number): Promise<string[]> {
     const { part, parts, scenario } = this.#part;
-    const newcomers: LoadUser[] = [];
     while (this.#users.length < this.shareOf(users)) {
       const user = new LoadUser(this.#users.length * parts + part + 1, scenario);
       this.#users.push(user);
-      newcomers.push(user);
+      this.#unfinished.add(user);
       if (scenario.start.length > 0) this.#outside.add(user);
     }
     return everybody(
-      newcomers,
+      [...this.#unfinished],
       (user) => this.#enter(user),
       () => this.#isStopped,
     );
@@ -82,6 +83,7 @@ export class UserGroup {
   async end(): Promise<string[]> {
     const inside = this.#users.splice(0).filter((user) => !this.#outside.has(user));
     this.#outside.clear();
+    this.#unfinished.clear();
     return everybody(inside, (user) => this.#leave(user));
   }
 
@@ -143,6 +145,7 @@ export class UserGroup {
       if (failure !== undefined) return { problems: [failure.what], hasFailed: true };
       this.#outside.delete(user);
     }
+    this.#unfinished.delete(user);
     return { problems: [], hasFailed: false };
   }
 

@@ -35,7 +35,7 @@ export interface ThreadTimes {
 export interface MachineCounters {
   /** `performance.now()`, ms. */
   readonly at: number;
-  /** Seconds of all processors together: at work, and altogether. */
+  /** Seconds of all processors together on which the parts may run: at work, and altogether. */
   readonly busy: number;
   readonly total: number;
   readonly parts: readonly PartCounters[];
@@ -50,9 +50,10 @@ interface Stat {
 
 export function readMachine(parts: readonly Part[]): MachineCounters {
   const all = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? statOf(Number(name)) : []));
+  const allowed = parts.flatMap(({ pids }) => pids.flatMap(processorsOf));
   return {
     at: performance.now(),
-    ...readProcessors(),
+    ...processorTimes(readFileSync('/proc/stat', 'latin1'), allowed),
     parts: parts.map(({ pids, ...about }) => {
       const own = all.filter(({ pid, session }) => pids.includes(session) || pids.includes(pid));
       const sum = (of: (stat: Stat) => number): number => own.reduce((total, stat) => total + of(stat), 0);
@@ -67,13 +68,23 @@ export function readMachine(parts: readonly Part[]): MachineCounters {
   };
 }
 
-function readProcessors(): { busy: number; total: number } {
-  const [line = ''] = readFileSync('/proc/stat', 'latin1').split('\n');
+/** @param allowed numbers of the processors that count; without any, all do */
+function processorTimes(stat: string, allowed: readonly number[]): { busy: number; total: number } {
+  const lines = [...stat.matchAll(/^cpu(\d+) +(.*)$/gm)]
+    .filter(([, number]) => allowed.length === 0 || allowed.includes(Number(number)))
+    .map(([, , line = '']) => line.split(' ').map(Number));
+  const seconds = (from: number, to: number): number =>
+    lines.flatMap((ticks) => ticks.slice(from, to)).reduce((sum, ticks) => sum + ticks, 0) / TICKS_PER_SECOND;
   // user, nice, system, idle, iowait, irq, softirq, steal; guests are in user already.
-  const ticks = line.trim().split(/\s+/).slice(1, 9).map(Number);
-  const total = ticks.reduce((sum, value) => sum + value, 0) / TICKS_PER_SECOND;
-  const idle = ((ticks[3] ?? 0) + (ticks[4] ?? 0)) / TICKS_PER_SECOND;
-  return { busy: total - idle, total };
+  return { busy: seconds(0, 8) - seconds(3, 5), total: seconds(0, 8) };
+}
+
+/** `taskset` and cpusets keep a process from the others. */
+function processorsOf(pid: number): number[] {
+  const [, list = ''] = /^Cpus_allowed_list:\s*(.*)$/m.exec(readIfRuns(`/proc/${pid}/status`)) ?? [];
+  return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
+    Array.from({ length: Number(last) - Number(first) + 1 }, (_, at) => Number(first) + at),
+  );
 }
 
 function statOf(pid: number): Stat[] {

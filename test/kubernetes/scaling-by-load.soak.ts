@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
-import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
+import type { AppObject, Pod, Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { routerStates, tokenSecret } from '../../src/platform/kubernetes/router-states.ts';
 import { until } from '../cluster/until.ts';
-import { askAs, Load } from '../routing/load.ts';
+import { askAs } from '../routing/load.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
 
 /** On a machine that is busy with something else too; ms. */
@@ -24,6 +25,12 @@ const SPEC = {
   routes: { '/': NAME, '/shelf': 'shelf', '/ready': 'web' },
 };
 
+const LOADS = {
+  notes: { signal: 'sessions that are handed over', path: '/append?n=1' },
+  shelf: { signal: 'sessions that are pinned', path: '/shelf' },
+  web: { signal: 'requests', path: '/ready' },
+};
+
 describe('instances that follow the load of a cluster', () => {
   const resources = new AsyncDisposableStack();
   let holdfast: Holdfast;
@@ -40,7 +47,8 @@ describe('instances that follow the load of a cluster', () => {
     return ((app?.status as Status | undefined)?.services ?? []).map((service) => service.ready);
   };
 
-  it('more users and more requests than the instances are to have bring more instances', async (t) => {
+  let host = '';
+  it('each service begins with one instance', async () => {
     const metadata = { namespace: space.name, name: NAME };
     await holdfast.client.apply({
       apiVersion: 'holdfast.dev/v1alpha1',
@@ -51,23 +59,45 @@ describe('instances that follow the load of a cluster', () => {
     await until('one of each is ready', WITHIN, async () => String(await ready()) === '1,1,1');
     type Service = KubeObject & { readonly spec: { readonly clusterIP: string } };
     const ref = { namespace: space.name, name: `${NAME}-router` };
-    const { spec } = (await holdfast.client.get<Service>(RESOURCE_TYPES.Service, ref)) ?? assert.fail();
-    const host = spec.clusterIP;
-    const began = performance.now();
-    for (const user of Array.from({ length: 15 }, (_, index) => `user-${index}`)) {
-      const { status } = await askAs(80, user, { host, path: '/append?n=1', method: 'POST' });
-      assert.equal(status, 200);
-      await askAs(80, user, { host, path: '/shelf' });
-    }
-    const load = new Load(80, ['anybody'], { host, path: '/ready' });
-    try {
-      await until('there are two of each', WITHIN, async () => String(await ready()) === '2,2,2');
-      t.diagnostic(`all three new instances were ready after ${Math.round(performance.now() - began)} ms`);
-    } finally {
-      await load.end();
-    }
-    assert.deepEqual(load.failures, []);
+    host = ((await holdfast.client.get<Service>(RESOURCE_TYPES.Service, ref)) ?? assert.fail()).spec
+      .clusterIP;
   });
+
+  /** @returns how to ask the routers how many instances of a service have had a request */
+  async function serving(service: string): Promise<() => Promise<number>> {
+    const { name: namespace } = space;
+    const { items } = await holdfast.client.list<Pod>(RESOURCE_TYPES.Pod, { namespace });
+    const secret = await holdfast.client.get<Secret>(RESOURCE_TYPES.Secret, {
+      namespace,
+      name: tokenSecret(NAME),
+    });
+    const routers = items.filter(({ metadata }) => metadata.name.startsWith(`${NAME}-router`));
+    return async () => {
+      const states = await Promise.all(routers.map((router) => routerStates(routers, secret).state(router)));
+      const servers = states.flatMap((state) => state?.services[service]?.servers ?? []);
+      return new Set(servers.filter(({ served = 0 }) => served > 0).map(({ name }) => name)).size;
+    };
+  }
+
+  for (const [service, { signal, path }] of Object.entries(LOADS))
+    it(`by ${signal} a new instance serves`, async (t) => {
+      const count = await serving(service);
+      const failures: string[] = [];
+      let users = 0;
+      const newcomer = async (): Promise<void> => {
+        const { status, body } = await askAs(80, `user-${(users += 1)}`, { host, path, method: 'POST' });
+        if (status >= 300) failures.push(`${status} ${body}`);
+      };
+      const began = performance.now();
+      await Promise.all(Array.from({ length: 30 }, newcomer));
+      await until('the new instance has had a request', WITHIN, async () => {
+        // Those who have a session may stay where it is.
+        await Promise.all(Array.from({ length: 4 }, newcomer));
+        return (await count()) === 2;
+      });
+      t.diagnostic(`after ${Math.round(performance.now() - began)} ms`);
+      assert.deepEqual(failures, []);
+    });
 
   it('instances whose application is removed do not wait for somebody who takes their sessions over', async () => {
     const app = { namespace: space.name, name: NAME };

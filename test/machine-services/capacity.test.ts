@@ -3,8 +3,10 @@
  * refuses, and that nothing of it is left.
  */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
 import { loadApp } from '../../src/app/load.ts';
 import { nameLimit } from '../../src/capacity/limit/name-limit.ts';
@@ -22,7 +24,7 @@ import { query } from './application-database.ts';
 const APP = `name: shop
 testing: true
 services:
-  shop: { run: "exec ${services.bottlenecks}", instances: { min: 1 } }
+  shop: { run: "exec ${services.bottlenecks}", instances: { min: 1, max: 3 } }
 database: { topology: single }
 migrations: { path: ./migrations }
 `;
@@ -62,13 +64,13 @@ test('capacity', async (t) => {
     ),
   ] as const)
     await t.test(`${path} shows that the limit is ${limit}`, async () => {
-      assert.equal(await limitAt(app, path, perSecond), limit);
+      await showsLimit(app, { path, perSecond }, limit);
     });
 
   if (inSoak(true, false))
     await t.test('a slow disk shows that the limit is redo-log', async () => {
       await using _ = await slowDisk(app.pids()['database'] ?? 0, 50);
-      assert.equal(await limitAt(app, '/redo-log', 300), 'redo-log');
+      await showsLimit(app, { path: '/redo-log', perSecond: 300 }, 'redo-log');
     });
 
   await t.test('it says how many users are served, and takes its own away', async () => {
@@ -79,7 +81,7 @@ test('capacity', async (t) => {
     const { users, low, high, limit } = said as unknown as Record<string, number>;
     assert.ok(users !== undefined && low !== undefined && high !== undefined);
     assert.ok(0 < low && low <= users && users <= high && high <= 200, stdout.slice(0, 300));
-    assert.equal(limit, 'slow-statement');
+    assert.equal(limit, 'slow-statement', stdout);
     assert.match(
       String(said['sentence']),
       /^One MariaDB serves .* users.* with 99 % of answers within 150 ms; /,
@@ -107,7 +109,19 @@ test('capacity', async (t) => {
     killed.signal('SIGKILL');
     await killed.result;
     await eventually('the load has ended', () => loads() === 0);
+    await app.write('few.yaml', SCENARIO.replace('150ms', '10s'));
+    const { stdout } = await app.must('capacity', '--scenario', 'few.yaml', '--for', '5s', '--users', '20');
+    assert.match(stdout, /serves at least 20 users[^]*capacity --users 80/);
+    assert.equal(await added(), 0, 'the next run has removed the users that were left');
   });
+
+  // Last of those that measure, since the instances are busy for long after it.
+  if (inSoak(availableParallelism() > 1, false))
+    await t.test('an application that is kept on one processor shows that as the limit', async () => {
+      await app.must('scale', 'shop=3');
+      for (const pid of Object.values(app.pids())) execFileSync('taskset', ['-acp', '0', String(pid)]);
+      await showsLimit(app, { path: '/one-processor', perSecond: 300 }, 'processors');
+    });
 
   await t.test('what can’t be measured is refused with what to do', async () => {
     const refused = async (args: readonly string[], words: RegExp): Promise<void> => {
@@ -120,13 +134,18 @@ test('capacity', async (t) => {
       ['--scenario', 'wrong.yaml'],
       /wrong\.yaml:2:\d+ +steps\.0\.wieght: .* did you mean "weight"\?/,
     );
+    await refused(['--users', '0'], /--users.* from 1 to 1000000/);
     await app.edit('testing: true', 'testing: false');
     await refused([], /isn't marked as an installation to test.*--yes/);
   });
 });
 
-/** What is named when one path gets more requests than it can bear. */
-async function limitAt(app: AppFolder, path: string, perSecond: number): Promise<string> {
+/** One path gets more requests than it can bear. */
+async function showsLimit(
+  app: AppFolder,
+  { path, perSecond }: { path: string; perSecond: number },
+  limit: string,
+): Promise<void> {
   const never = new AbortController().signal;
   const { stdout, stderr, env } = process;
   const context: VerbContext = { stdout, stderr, env, cwd: app.path, interrupted: never, hurried: never };
@@ -138,7 +157,7 @@ async function limitAt(app: AppFolder, path: string, perSecond: number): Promise
     assert.deepEqual(await startUsers(users), []);
     return tryStage({ users, settle: 300, measure: 1_200 });
   });
-  return nameLimit([seen]).kind;
+  assert.equal(nameLimit([seen], scenario.target).kind, limit, JSON.stringify(seen));
 }
 
 /**

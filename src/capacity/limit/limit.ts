@@ -1,4 +1,5 @@
 /** What keeps the application from serving more users: which limits there are, and how each is told. Pure. */
+import { MOST_USERS } from '../../load/scenario/scenario.ts';
 
 /** The word of each is what programs read; it stays the same. */
 export type Limit =
@@ -19,7 +20,7 @@ export type Limit =
       readonly node?: string;
     }
   | { readonly kind: 'errors'; readonly failure: string }
-  | { readonly kind: 'unknown' }
+  | { readonly kind: 'unknown'; readonly sawProcessors: boolean; readonly sawDatabase: boolean }
   /** Every user of the scenario was served. */
   | { readonly kind: 'users'; readonly count: number };
 
@@ -29,6 +30,9 @@ export interface LimitWords {
   /** What to change first. */
   readonly advice: string;
 }
+
+/** So many times as many users are worth a try when all were served. */
+const MORE = 4;
 
 export function limitWords(limit: Limit): LimitWords {
   switch (limit.kind) {
@@ -45,7 +49,7 @@ export function limitWords(limit: Limit): LimitWords {
     case 'redo-log':
       return {
         name: "the redo log's fsync",
-        advice: `${Math.round(limit.waiting)} connections wait for commits to be on the disk, ${Math.round(limit.commits)} commits a second. Put several writes into one transaction, or the database on a disk with a faster fsync.`,
+        advice: `${Math.round(limit.waiting)} connections wait for commits to be on the disk. Put several writes into one transaction, or the database on a disk with a faster fsync.`,
       };
     case 'standby':
       return {
@@ -79,17 +83,25 @@ export function limitWords(limit: Limit): LimitWords {
     case 'errors':
       return { name: 'the number of requests that fail', advice: `Most failures are: ${limit.failure}` };
     case 'unknown':
-      return {
-        name: 'something that was not measured',
-        advice:
-          'Processors, database and load had reserves. The services may wait for something else, such as another server or a timer.',
-      };
+      return unknownWords(limit);
     case 'users':
       return {
         name: 'the number of users in the scenario',
-        advice: 'Raise users.count in the scenario, and what it adds to the database.',
+        advice: `All of them were served. Look for the limit with more: holdfast capacity --users ${Math.min(MOST_USERS, MORE * limit.count)}`,
       };
   }
+}
+
+function unknownWords({ sawProcessors, sawDatabase }: Extract<Limit, { kind: 'unknown' }>): LimitWords {
+  const seen = [
+    sawProcessors ? ['the processors'] : [],
+    sawDatabase ? ['the database'] : [],
+    'the load',
+  ].flat();
+  return {
+    name: 'something that was not measured',
+    advice: `What was measured had reserves: ${seen.join(', ')}. The services may wait for something else, such as another server or a timer.`,
+  };
 }
 
 /** Others that use less than this share are no reason to measure again. */

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StageResult } from '../../load/load.ts';
-import type { DatabaseUse } from '../measure/database-use.ts';
-import type { PartUse } from '../measure/machine-use.ts';
+import type { DatabaseUse } from '../../database/activity/database-use.ts';
+import type { PartUse } from './machine-use.ts';
+import { limitWords } from './limit.ts';
 import { nameLimit, type Observed } from './name-limit.ts';
 
 const stage: StageResult = {
@@ -33,7 +34,7 @@ const database: DatabaseUse = {
 
 /** A part whose busiest thread runs for `ran` of the time, and waits for a processor for `waited`. */
 function part(name: string, ran: number, waited = 0): PartUse {
-  const service = name.startsWith('database') ? {} : { service: name.replace(/-\d$/, '') };
+  const service = name.includes('database') ? {} : { service: name.replace(/-\d$/, '') };
   return {
     name,
     ...service,
@@ -57,10 +58,10 @@ function observed({ parts, busy = 0.5, database: seen = {}, stage: became = {} }
     stage: { ...stage, ...became },
     machine: { processors: 2, busy, parts },
     database: { ...database, ...seen },
-    within: 200,
   };
 }
 
+const target = { within: 200, share: 99, errors: 5 };
 const quiet = [part('shop-1', 0.2), part('shop-2', 0.2), part('database', 0.1)];
 const scan = { statement: 'SELECT * FROM item WHERE name = ?', active: 18, time: 60 };
 
@@ -85,6 +86,14 @@ const CASES: Readonly<Record<string, readonly [what: string, seen: Case][]>> = {
         database: { active: 18, busiest: { ...scan, time: 9 } },
       },
     ],
+    [
+      'one needs most of the processors of a node',
+      {
+        parts: [part('shop-1', 0.1), part('shop-database-0', 1.8, 15)],
+        busy: 2,
+        database: { active: 18, busiest: { ...scan, time: 9 } },
+      },
+    ],
   ],
   'one-processor': [
     [
@@ -103,6 +112,7 @@ const CASES: Readonly<Record<string, readonly [what: string, seen: Case][]>> = {
   errors: [['answers are wrong', { parts: quiet, stage: { errors: 30, failures: { 'GET /: 500': 60 } } }]],
   unknown: [
     ['everything has reserves', { parts: quiet }],
+    ['no more fail than may', { parts: quiet, stage: { errors: 2, failures: { 'GET /: 500': 4 } } }],
     ['others are busy, and the application needs little', { parts: quiet, busy: 2 }],
   ],
 };
@@ -110,11 +120,17 @@ const CASES: Readonly<Record<string, readonly [what: string, seen: Case][]>> = {
 for (const [limit, cases] of Object.entries(CASES))
   for (const [what, seen] of cases)
     test(`${limit}: ${what}`, () => {
-      assert.equal(nameLimit([observed(seen)]).kind, limit);
+      assert.equal(nameLimit([observed(seen)], target).kind, limit);
     });
 
 test('a stage that was disturbed does not change the name', () => {
   const waits = observed({ parts: quiet, database: { active: 20, committing: 15 } });
   const disturbed = observed({ parts: quiet });
-  assert.equal(nameLimit([waits, disturbed, waits]).kind, 'redo-log');
+  assert.equal(nameLimit([waits, disturbed, waits], target).kind, 'redo-log');
+});
+
+test('what was not seen is not said to have reserves', () => {
+  assert.match(limitWords(nameLimit([{ stage }], target)).advice, /had reserves: the load\./);
+  const all = nameLimit([observed({ parts: quiet })], target);
+  assert.match(limitWords(all).advice, /had reserves: the processors, the database, the load\./);
 });

@@ -1,8 +1,9 @@
 /** Names what was used up when the target was missed, from what was measured at that time. Pure. */
 import { defined } from '../../app/defined.ts';
 import type { StageResult } from '../../load/load.ts';
-import type { DatabaseUse } from '../measure/database-use.ts';
-import type { MachineUse, PartUse } from '../measure/machine-use.ts';
+import type { DatabaseUse } from '../../database/activity/database-use.ts';
+import type { MachineUse, PartUse } from './machine-use.ts';
+import type { Target } from '../../load/scenario/scenario.ts';
 import type { Limit } from './limit.ts';
 
 /** One stage: what became of the load, and what was used meanwhile. */
@@ -11,8 +12,10 @@ export interface Observed {
   /** Unknown on a cluster that does not tell it. */
   readonly machine?: MachineUse;
   readonly database?: DatabaseUse;
-  /** How long an answer may take; ms. */
-  readonly within: number;
+}
+
+interface Missed extends Observed {
+  readonly target: Target;
 }
 
 /** Shares from which on something is used up. */
@@ -25,27 +28,31 @@ const SLOW_SHARE = 0.25;
 const SLOW_COMPUTING = 5;
 
 /** The limit that most of the stages show. */
-export function nameLimit(missed: readonly Observed[]): Limit {
-  const found = missed.map(limitOf);
+export function nameLimit(missed: readonly Observed[], target: Target): Limit {
+  const found = missed.map((one) => limitOf({ ...one, target }));
   const byKind = Map.groupBy(found, ({ kind }) => kind);
   const [most] = [...byKind.values()].toSorted((a, b) => b.length - a.length);
-  return most?.at(-1) ?? { kind: 'unknown' };
+  return most?.at(-1) ?? unknownBy({});
 }
 
 /** The first that applies: what causes others comes before what it causes. */
-function limitOf(observed: Observed): Limit {
+function limitOf(observed: Missed): Limit {
   for (const rule of [ofLoad, ofDatabase, ofThread, ofMachine, ofAnswers]) {
     const limit = rule(observed);
     if (limit !== undefined) return limit;
   }
-  return { kind: 'unknown' };
+  return unknownBy(observed);
+}
+
+function unknownBy({ machine, database }: Pick<Observed, 'machine' | 'database'>): Limit {
+  return { kind: 'unknown', sawProcessors: machine !== undefined, sawDatabase: database !== undefined };
 }
 
 function ofLoad({ stage }: Observed): Limit | undefined {
   return stage.load.busiest >= USED_UP ? { kind: 'load' } : undefined;
 }
 
-function ofDatabase(observed: Observed): Limit | undefined {
+function ofDatabase(observed: Missed): Limit | undefined {
   const { database } = observed;
   if (database === undefined) return undefined;
   if (database.refused > 0) return { kind: 'max-connections', most: database.mostConnections };
@@ -59,14 +66,14 @@ function holdsRequests({ stage }: Observed, { active, held, connections }: Datab
   return taken >= 1 && (taken >= USED_UP * connections || taken >= MOST * underWay);
 }
 
-function whatHolds(observed: Observed, database: DatabaseUse): Limit | undefined {
+function whatHolds(observed: Missed, database: DatabaseUse): Limit | undefined {
   const { active, held, acknowledging, locked } = database;
   if (locked >= MOST * active && locked >= 1) return { kind: 'row-locks', waiting: locked };
   // Where processors are short everything takes long; a statement is to blame only if it is what uses them.
   if (active >= held && isComputing(observed, database))
     return isDatabaseBusiest(observed) ? slowStatement(database, SLOW_COMPUTING) : undefined;
   if (acknowledging > MOST * active) return { kind: 'standby', waiting: acknowledging };
-  const slow = slowStatement(database, SLOW_SHARE * observed.within);
+  const slow = slowStatement(database, SLOW_SHARE * observed.target.within);
   return ofCommits(database) ?? slow ?? ofConnections(database);
 }
 
@@ -114,9 +121,9 @@ function ofMachine({ machine, stage }: Observed): Limit | undefined {
   };
 }
 
-function ofAnswers({ stage }: Observed): Limit | undefined {
+function ofAnswers({ stage, target }: Missed): Limit | undefined {
   const [failure] = Object.keys(stage.failures);
-  return failure !== undefined && stage.errors > 1 ? { kind: 'errors', failure } : undefined;
+  return failure !== undefined && stage.errors > target.errors ? { kind: 'errors', failure } : undefined;
 }
 
 function isFull({ busiest }: PartUse): boolean {
@@ -139,8 +146,9 @@ function isDatabaseBusiest({ machine }: Observed): boolean {
   return most !== undefined && isDatabase(most);
 }
 
+/** `database-2` on a machine, `shop-database-1` on a cluster. */
 function isDatabase({ name, service }: PartUse): boolean {
-  return service === undefined && name.startsWith('database');
+  return service === undefined && /(^|-)database(-\d+)?$/.test(name);
 }
 
 function mostUsing({ parts }: MachineUse): PartUse | undefined {

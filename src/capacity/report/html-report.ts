@@ -3,7 +3,7 @@ import { limitWords } from '../limit/limit.ts';
 import type { Measured } from '../measure-capacity.ts';
 import { kneePoints, type KneePoint } from './knee.ts';
 import { nearestMet, useLines, type ReportInput } from './text-report.ts';
-import { grouped, sentence } from './words.ts';
+import { inPercent, grouped, sentence } from './words.ts';
 
 /** Of the drawing, in its own units. */
 const [WIDTH, HEIGHT, LEFT, BOTTOM] = [720, 300, 60, 40];
@@ -48,7 +48,7 @@ function row({ stage, isMet }: Measured['tried'][number]): string {
     served.toFixed(0),
     median.toFixed(1),
     isCutShort ? 'stayed away' : latency.toFixed(1),
-    `${errors.toFixed(1)} %`,
+    inPercent(errors),
     isMet ? 'met' : 'missed',
   ];
   return `<tr>${cells.map((cell) => `<td>${cell}`).join('')}`;

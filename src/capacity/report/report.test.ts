@@ -18,7 +18,6 @@ function tried(users: number, latency: number): Tried {
   return {
     stage: { ...stage, isCutShort: false, load, histogram: 'HISTOGRAM' },
     machine: { processors: 2, busy: 1.1, parts: [shop] },
-    within: 200,
     isMet: latency <= 200,
     phase: 'search',
   };

@@ -63,7 +63,7 @@ export function useLines({ machine, database, stage }: Tried): string[] {
           line(
             'MariaDB',
             `${Math.round(database.connections)} connections, ${database.active.toFixed(1)} at work; ` +
-              `${Math.round(database.statements)} statements and ${Math.round(database.commits)} commits a second`,
+              `${Math.round(database.statements)} statements a second, ${Math.round(database.commits)} of them COMMIT`,
           ),
         ]),
     line('load', `${percent(cpu)} of a processor; requests were sent at most ${Math.round(delay)} ms late`),

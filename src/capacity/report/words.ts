@@ -10,6 +10,11 @@ export function grouped(value: number): string {
   return value.toLocaleString('en-US');
 }
 
+/** `0.04 %`: a share that is not nothing is not shown as 0. */
+export function inPercent(percent: number): string {
+  return `${percent < 1 ? Number(percent.toPrecision(1)) : percent.toFixed(1)} %`;
+}
+
 /** With as many digits as the measurement can say: 4,812 is 4,800. */
 export function rounded(users: number): number {
   const unit = 10 ** Math.max(0, Math.floor(Math.log10(Math.max(1, users))) - 1);

@@ -28,6 +28,8 @@ export interface Capacity {
   readonly isAtLeast: boolean;
 }
 
+export const NOBODY: Capacity = { users: 0, low: 0, high: 0, isAtLeast: false };
+
 export type Next =
   | { readonly kind: 'try'; readonly phase: 'raise' | 'search'; readonly users: number }
   | { readonly kind: 'done'; readonly capacity: Capacity };
@@ -69,7 +71,7 @@ function raise(trials: readonly Trial[], { first, most }: SearchOptions): Next |
     if (met > 0 && missed < Infinity)
       return { kind: 'knee', least: met / DOUBT, most: Math.min(most, missed * DOUBT), used: at };
     if (met >= most) return done({ users: most, low: most, high: most }, true);
-    if (users < 1) return done({ users: 0, low: 0, high: 0 }, false);
+    if (users < 1) return done(NOBODY, false);
     if (at === trials.length) return { kind: 'try', phase: 'raise', users };
     const isMet = verdictOn(trials.slice(0, at + 1), users, most);
     if (isMet === undefined) continue;

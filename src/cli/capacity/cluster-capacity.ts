@@ -1,10 +1,10 @@
 /** Measures an application on a cluster, with users who are played in a pod of it. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
-import type { App } from '../../app/model.ts';
-import type { MachineUse } from '../../capacity/measure/machine-use.ts';
-import type { Scenario } from '../../load/scenario/scenario.ts';
+import type { MachineUse } from '../../capacity/limit/machine-use.ts';
 import { fullestNode, type NodeUsage } from '../../platform/kubernetes/verbs/pod-usage.ts';
-import type { Doing } from './capacity-load.ts';
+import type { Doing, Measure } from './capacity-load.ts';
+import { clusterDatabaseUse } from './cluster-database-use.ts';
 import { withClusterLoad } from '../load/cluster-load.ts';
 import { clusterPlayed, type TestOptions } from '../load/cluster-played.ts';
 import { print } from '../output.ts';
@@ -13,19 +13,10 @@ import type { VerbContext } from '../verb.ts';
 /** With more than this a pod certainly uses several threads; processors. */
 const ONE_THREAD = 1.2;
 
-export interface Played<Result> {
-  readonly app: App;
-  readonly scenario: Scenario;
-  readonly measured: Result;
-}
-
-export async function onCluster<Result>(
-  options: TestOptions,
-  context: VerbContext,
-  measure: (doing: Doing, scenario: Scenario) => Promise<Result>,
-): Promise<Played<Result>> {
+export async function onCluster(options: TestOptions, context: VerbContext, measure: Measure): Promise<void> {
   const users = await clusterPlayed(options, context, 'the load is as much as it can bear');
   const { client, object, app } = users;
+  const signal = context.interrupted;
   const place = { namespace: object.metadata.namespace ?? client.namespace, name: app.name };
   print(context, 'a pod is started that makes the load', 'stderr');
   return withClusterLoad(users, context, async ({ ask, scenario }) => {
@@ -33,13 +24,19 @@ export async function onCluster<Result>(
     const doing: Doing = {
       startUsers: (count) => ask('startUsers', count),
       tryStage: async (plan) => {
-        const stage = await ask('stage', plan);
+        const [stage, database] = await Promise.all([
+          ask('stage', plan),
+          sleep(plan.settle, undefined, { signal }).then(
+            () => clusterDatabaseUse({ ...users, ask, signal }, plan.measure),
+            () => undefined,
+          ),
+        ]);
         const machine = machineOf(await fullestNode(client, place));
-        return { stage, within: scenario.target.within, ...defined({ machine }) };
+        return { stage, ...defined({ machine, database }) };
       },
-      signal: context.interrupted,
+      signal,
     };
-    return { app, scenario, measured: await measure(doing, scenario) };
+    await measure(doing, { app, scenario });
   });
 }
 

@@ -10,6 +10,7 @@ import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { startLoadPod, type LoadPod } from '../../platform/kubernetes/verbs/load-pod.ts';
+import { print } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
 
 const TOKEN_BYTES = 24;
@@ -31,9 +32,11 @@ export interface ClusterLoad {
 /** Calls `work` with the users in the database, none of whom has started yet. However it ends, they leave, and the pod goes. */
 export async function withClusterLoad<Result>(
   { scenario, isGuessed, ...place }: ClusterUsers,
-  { interrupted, hurried }: VerbContext,
+  context: VerbContext,
   work: (load: ClusterLoad) => Promise<Result>,
 ): Promise<Result> {
+  if (scenario.note !== undefined) print(context, scenario.note, 'stderr');
+  const { interrupted, hurried } = context;
   const token = randomBytes(TOKEN_BYTES).toString('base64url');
   // As services reach each other: HTTP also where users have HTTPS.
   const play: Play = { scenario, isGuessed, url: `http://${namesOf(place.app.name).router}` };

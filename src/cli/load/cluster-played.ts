@@ -1,13 +1,12 @@
 /** An application on a cluster with what its users do, for `capacity` and `drill`. */
 import { locateApp } from '../../app/load.ts';
-import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import { defaultScenario } from '../../load/scenario/default-scenario.ts';
 import { findScenario } from '../../load/scenario/find-scenario.ts';
 import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
 import type { ClusterUsers } from './cluster-load.ts';
 import { clusterPlaceOf } from '../cluster-place.ts';
-import type { ScenarioOptions } from './played-application.ts';
+import { withCount, type ScenarioOptions } from './played-application.ts';
 import { readyStatus, requireForTests } from './tested-application.ts';
 import type { VerbContext } from '../verb.ts';
 
@@ -28,7 +27,8 @@ export async function clusterPlayed(
   requireForTests(app, options.yes, what);
   const found = await scenarioBeside(options, context);
   await readyStatus(options, context);
-  return { client, object, app, ...scenarioOr(found, app) };
+  const scenario = withCount(found ?? defaultScenario(app), options);
+  return { client, object, app, scenario, isGuessed: found === undefined };
 }
 
 async function scenarioBeside(
@@ -41,11 +41,4 @@ async function scenarioBeside(
     () => cwd,
   );
   return findScenario(options.scenario, { folder, cwd });
-}
-
-function scenarioOr(
-  found: ClusterUsers['scenario'] | undefined,
-  app: App,
-): Pick<ClusterUsers, 'scenario' | 'isGuessed'> {
-  return { scenario: found ?? defaultScenario(app), isGuessed: found === undefined };
 }

@@ -70,13 +70,13 @@ export async function load(_options: CommonOptions, context: VerbContext): Promi
 /** From the first user in the database until the last has left. */
 async function played(
   { scenario: wanted, isGuessed, url }: Play,
-  { env, interrupted, hurried }: VerbContext,
+  { env, interrupted, hurried, stderr }: VerbContext,
   begun: (playing: Playing) => void,
 ): Promise<void> {
   const scenario = isGuessed ? await answeredScenario(wanted, url) : wanted;
   const writer = env['DATABASE_URL'];
   const tested = { url, ...(writer === undefined ? {} : { database: { writer } }) };
-  await withUsers({ scenario, tested, interrupted, hurried }, async (load) => {
+  await withUsers({ scenario, tested, interrupted, hurried, stderr }, async (load) => {
     begun({ load, scenario });
     if (!interrupted.aborted) await once(interrupted, 'abort');
   });

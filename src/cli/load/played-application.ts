@@ -11,6 +11,8 @@ import type { CommonOptions, VerbContext } from '../verb.ts';
 export interface ScenarioOptions extends CommonOptions {
   /** A scenario file. */
   readonly scenario?: string;
+  /** So many there are, whatever the scenario says. */
+  readonly users?: number;
 }
 
 export interface PlayedApplication {
@@ -28,5 +30,9 @@ export async function playedApplication(
   const tested = await testedApplication(app, folder, { options, context });
   const scenario = found ?? (await answeredScenario(defaultScenario(app), tested.url));
   print(context, `the load is that of ${scenario.source}`, 'stderr');
-  return { tested, scenario };
+  return { tested, scenario: withCount(scenario, options) };
+}
+
+export function withCount(scenario: Scenario, { users: count }: ScenarioOptions): Scenario {
+  return count === undefined ? scenario : { ...scenario, users: { ...scenario.users, count } };
 }

@@ -1,7 +1,11 @@
 /** What the pod that plays users is asked, carried out. */
 import { UserError } from '../../app/failure.ts';
+import { watchFor } from '../../database/activity/database-watch.ts';
+import { watchProof } from '../../database/activity/watch-request.ts';
+import { connectionOptions, parseConnectionUrl } from '../../database/connection-url.ts';
 import { NumberedWrites } from '../../drill/numbered-writes.ts';
 import { machineTime } from '../../load/asked.ts';
+import { Interrupted } from '../../load/interrupted.ts';
 import type { Load } from '../../load/load.ts';
 import type { PlayCalls } from '../../load/remote/play-calls.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
@@ -32,8 +36,11 @@ export function playedCalls({ playing, over, finish, context }: PlayedPart): Pla
     return url;
   };
   return {
-    ...writeCalls(database),
+    ...writeCalls(database, context.interrupted),
     killMigrator: () => killOwnMigrator(database(), context),
+    watchDatabase: async (ms) =>
+      (await watchFor(ms, { server: connectionOptions(database()), signal: context.interrupted })) ?? null,
+    watchProof: () => Promise.resolve(watchProof(parseConnectionUrl(database()).password)),
     begin: async () => (await playing).scenario,
     startUsers: async (users) => (await loaded()).startUsers(users),
     endUsers: async () => (await loaded()).endUsers(),
@@ -52,16 +59,24 @@ export function playedCalls({ playing, over, finish, context }: PlayedPart): Pla
 
 type WriteCalls = Pick<PlayCalls, 'startWrites' | 'nextWrite' | 'lostWrites' | 'endWrites'>;
 
-function writeCalls(database: () => string): WriteCalls {
+/** @param over ends the writes also when the verb is gone, which would have asked for that */
+function writeCalls(database: () => string, over: AbortSignal): WriteCalls {
   let current: NumberedWrites | undefined;
-  const writes = (): NumberedWrites => (current ??= new NumberedWrites(database()));
+  const writes = (): NumberedWrites => {
+    if (over.aborted) throw new Interrupted();
+    return (current ??= new NumberedWrites(database()));
+  };
+  const endWrites = async (): Promise<void> => {
+    const ending = current;
+    current = undefined;
+    await ending?.end();
+  };
+  // Nobody is left to hear of a schema that stays; the next drill makes it anew.
+  over.addEventListener('abort', () => void endWrites().catch(() => undefined), { once: true });
   return {
     startWrites: () => writes().start(),
-    nextWrite: () => writes().next(new AbortController().signal),
+    nextWrite: () => writes().next(over),
     lostWrites: async () => ({ lost: await writes().lost(), count: writes().count }),
-    endWrites: async () => {
-      await current?.end();
-      current = undefined;
-    },
+    endWrites,
   };
 }

@@ -20,8 +20,8 @@ export interface UsersPlace {
   /** Aborted when it is to end, and when it is to end at once. */
   readonly interrupted: AbortSignal;
   readonly hurried: AbortSignal;
-  /** Where people are told what goes on; without it that of the process. */
-  readonly stderr?: { write(text: string): unknown };
+  /** Where people are told what goes on. */
+  readonly stderr: { write(text: string): unknown };
 }
 
 /** Calls `work` with the users in the database, none of whom has started yet. However it ends, they leave. */
@@ -29,9 +29,9 @@ export async function withUsers<Result>(
   place: UsersPlace,
   work: (load: Load) => Promise<Result>,
 ): Promise<Result> {
-  const { scenario, tested, interrupted } = place;
+  const { scenario, tested, interrupted, hurried } = place;
   if (scenario.note !== undefined) tell(place, scenario.note);
-  return withData(scenario.users, tested.database?.writer, async () => {
+  return withData(scenario.users, { url: tested.database?.writer, hurried }, async () => {
     const load = startLoad(scenario, tested.url);
     const stop = (): void => load.stop();
     interrupted.addEventListener('abort', stop);
@@ -68,7 +68,7 @@ async function leave(load: Load, place: UsersPlace): Promise<void> {
   if (problems.length > 0) tell(place, `not all users could leave: ${problems.join('; ')}`);
 }
 
-function tell({ stderr = process.stderr }: UsersPlace, text: string): void {
+function tell({ stderr }: UsersPlace, text: string): void {
   stderr.write(`${text}\n`);
 }
 

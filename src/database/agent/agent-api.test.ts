@@ -1,14 +1,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PROOF_HEADER, provesWatch, watchProof } from '../activity/watch-request.ts';
 import { agentApi } from './agent-api.ts';
 import { agentStateSchema, type AgentState } from './agent-state.ts';
 
-async function ask(path: string, state: AgentState): Promise<{ status: number; text: string }> {
+const MIGRATOR = { user: 'migrator', password: 'new', also: ['old'] };
+
+async function ask(
+  path: string,
+  state: AgentState,
+  init?: RequestInit,
+): Promise<{ status: number; text: string }> {
   const answer = await agentApi({
     member: undefined,
     state: () => Promise.resolve(state),
     metrics: () => Promise.resolve(''),
-  }).request(path);
+    mayWatch: (proof) => provesWatch(proof, MIGRATOR),
+    watch: () => Promise.resolve(undefined),
+  }).request(path, init);
   return { status: answer.status, text: await answer.text() };
 }
 
@@ -34,4 +43,14 @@ test('the state can be read back', async () => {
     version: '10.11.19',
   };
   assert.deepEqual(agentStateSchema.parse(JSON.parse((await ask('/state', state)).text)), state);
+});
+
+test('statements are watched only for somebody with a password of the migrator, and not for long', async () => {
+  const status = async (proof: string, ms = 100): Promise<number> => {
+    const init = { method: 'POST', headers: { [PROOF_HEADER]: proof } };
+    return (await ask(`/watch?for=${ms}`, { state: 'unready', starts: 1 }, init)).status;
+  };
+  for (const wrong of ['', 'new', watchProof('other')]) assert.equal(await status(wrong), 403);
+  for (const password of ['new', 'old']) assert.equal(await status(watchProof(password)), 503);
+  assert.equal(await status(watchProof('new'), 3_600_000), 400);
 });

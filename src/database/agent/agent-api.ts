@@ -6,6 +6,7 @@ import { TLSSocket } from 'node:tls';
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
 import { Hono } from 'hono';
 import { stream } from 'hono/streaming';
+import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
 import type { DatabaseAgent } from './database-agent.ts';
 import type { AgentState } from './agent-state.ts';
 import { listenForEither, type Listening } from './either-server.ts';
@@ -17,9 +18,11 @@ export type AgentApi = Hono<{ Bindings: HttpBindings }>;
  * `/live`: the agent is at work, also while MariaDB starts, recovers or is started again. `/ready`: MariaDB
  * answers and has its accounts. `/state`: an AgentState as JSON. `/metrics`: for Prometheus. Of a member: `/primary` and `/replica?behind=SECONDS` answer 200
  * while connections for writes or reads belong here, `/member` is a MemberState, `/logged` the last GTID of each writer,
- * `/copy` its data.
+ * `/copy` its data. `POST /watch?for=MS`: a DatabaseUse, for `capacity`.
  */
-export function agentApi(agent: Pick<DatabaseAgent, 'state' | 'member' | 'metrics'>): AgentApi {
+export function agentApi(
+  agent: Pick<DatabaseAgent, 'state' | 'member' | 'metrics' | 'mayWatch' | 'watch'>,
+): AgentApi {
   const state = (): Promise<AgentState> => agent.state();
   const api: AgentApi = new Hono();
   api.get('/primary', (c) => {
@@ -62,6 +65,13 @@ export function agentApi(agent: Pick<DatabaseAgent, 'state' | 'member' | 'metric
   api.get('/metrics', async (c) =>
     c.body(await agent.metrics(), 200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }),
   );
+  api.post('/watch', async (c) => {
+    if (!agent.mayWatch(c.req.header(PROOF_HEADER) ?? '')) return c.text('only for the migrator', 403);
+    const ms = Number(c.req.query('for'));
+    if (!(ms > 0 && ms <= LONGEST_WATCH)) return c.text(`for is from 1 to ${LONGEST_WATCH}`, 400);
+    const use = await agent.watch(ms);
+    return use === undefined ? c.text('its server does not answer', 503) : c.json(use);
+  });
   api.get('/state', async (c) => c.json(await state()));
   return api;
 }

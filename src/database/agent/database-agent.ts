@@ -9,6 +9,9 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import { messageOf } from '../../app/failure.ts';
+import type { DatabaseUse } from '../activity/database-use.ts';
+import { watchFor } from '../activity/database-watch.ts';
+import { provesWatch } from '../activity/watch-request.ts';
 import { volumeProblem } from '../server/diagnosis.ts';
 import { pathWithTransfer } from '../galera/transfer.ts';
 import { metricsText } from '../metrics/mysqld-metrics.ts';
@@ -73,8 +76,33 @@ export class DatabaseAgent {
   /** How its server is, for Prometheus. */
   async metrics(): Promise<string> {
     const admin = this.#server?.accounts?.admin;
-    const socketPath = join(this.#parts.settings.scratchFolder, 'mariadb.sock');
-    return metricsText(admin && (await showAll(socketPath, admin, METRICS_TIMEOUT)));
+    return metricsText(admin && (await showAll(this.#socketPath, admin, METRICS_TIMEOUT)));
+  }
+
+  /** Whoever has the migrator's password may know the statements that run. */
+  mayWatch(proof: string): boolean {
+    const migrator = this.#server?.accounts?.migrator;
+    return migrator !== undefined && provesWatch(proof, migrator);
+  }
+
+  /** What the connections of the services do for so many ms; undefined when the server does not answer. */
+  async watch(ms: number): Promise<DatabaseUse | undefined> {
+    const accounts = this.#server?.accounts;
+    if (accounts === undefined) return undefined;
+    const server = {
+      socketPath: this.#socketPath,
+      user: accounts.admin.user,
+      password: accounts.admin.password,
+    };
+    return watchFor(ms, {
+      server,
+      accounts: accounts.services.map(({ user }) => user),
+      signal: this.#parts.end,
+    });
+  }
+
+  get #socketPath(): string {
+    return join(this.#parts.settings.scratchFolder, 'mariadb.sock');
   }
 
   /**
@@ -98,7 +126,7 @@ export class DatabaseAgent {
       place: {
         folder,
         scratch,
-        socketPath: join(scratch, 'mariadb.sock'),
+        socketPath: this.#socketPath,
         searchPath,
         ...listening(settings),
       },

@@ -1,4 +1,5 @@
 /** What a verb asks of load that is made elsewhere, such as in a pod. Arguments and results are what JSON can carry. */
+import type { DatabaseUse } from '../../database/activity/database-use.ts';
 import type { Asked } from '../asked.ts';
 import type { StageResult } from '../load.ts';
 import type { StagePlan } from '../messages.ts';
@@ -35,6 +36,10 @@ export interface PlayCalls {
   nextWrite(): Promise<boolean>;
   lostWrites(): Promise<{ readonly lost: readonly number[]; readonly count: number }>;
   endWrites(): Promise<void>;
+  /** What a database of the user's own does for so many ms; null when it can't be asked. */
+  watchDatabase(ms: number): Promise<DatabaseUse | null>;
+  /** With which the agent of one that Holdfast runs tells the same. */
+  watchProof(): Promise<string>;
   /** See `drill/killed-migrator.ts`. */
   killMigrator(): Promise<{
     readonly kills: number;

@@ -10,6 +10,7 @@ import {
   variableName,
   wholeNumber,
 } from '../../app/schema-terms.ts';
+import { MOST_USERS } from './scenario.ts';
 import { share } from './share-term.ts';
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
@@ -53,7 +54,7 @@ const statements = listOf(
 ).prefault([]);
 
 const users = group('count, think and more', {
-  count: wholeNumber(1, 1_000_000).default(100_000),
+  count: wholeNumber(1, MOST_USERS).default(100_000),
   think: duration('10ms', '1h', '5s'),
   data: mapOf(variableName, text('text', { longest: 10_000 }), {
     error: 'a map from a name to a text',

@@ -1,6 +1,8 @@
 /** What users do, as the load is made of it. All durations are milliseconds. */
 import { placesIn, type Place, type Template } from './template.ts';
 
+export const MOST_USERS = 1_000_000;
+
 export interface Scenario {
   /** What it is, for people: the file, or the requests that were chosen without one. */
   readonly source: string;

@@ -2,6 +2,7 @@
  * The lease of a replicated database in a ConfigMap, and where each member is: pods get another address with each start. Of two
  * writers of the same version the API server refuses one.
  */
+import { abortable } from '../../../app/abortable.ts';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OperationError } from '../../../app/failure.ts';
@@ -200,11 +201,4 @@ export function leaseIn(map: ConfigMap | undefined): Lease {
   if (map === undefined) throw new OperationError('the ConfigMap that says who is the primary is missing');
   const text = map.data?.[LEASE];
   return text === undefined ? NO_LEASE : leaseSchema.parse(JSON.parse(text));
-}
-
-async function abortable(done: Promise<void>, signal: AbortSignal): Promise<void> {
-  const { promise, reject } = Promise.withResolvers<never>();
-  signal.addEventListener('abort', () => reject(signal.reason as Error), { once: true });
-  promise.catch(() => undefined);
-  await Promise.race([done, promise]);
 }

@@ -1,12 +1,21 @@
 /** Looks at a MariaDB server while it is at work, by a connection of its own. */
-import { createConnection, type Connection as SqlConnection, type RowDataPacket } from 'mysql2/promise';
+import {
+  createConnection,
+  type Connection as SqlConnection,
+  type ConnectionOptions,
+  type RowDataPacket,
+} from 'mysql2/promise';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connectionOptions } from '../../database/connection-url.ts';
-import { leaveDatabase } from '../../load/leave-database.ts';
+import { leaveDatabase } from '../leave-database.ts';
 import { databaseUse, type Connection, type DatabaseUse, type ServerCounters } from './database-use.ts';
 
-/** How often it looks; ms. */
-const LOOK_INTERVAL = 100;
+/**
+ * Between two looks, in turn; ms. InnoDB renews its list of transactions only after 100 ms without a look. Equal pauses would meet
+ * statements of that length at the same age each time.
+ */
+const LOOK_PAUSES = [100, 162, 124, 186, 147];
+/** A server that takes longer to let it in or to answer is not seen for that time; ms. */
+const ANSWER_TIMEOUT = 3_000;
 
 /** Connections of clients; the server has threads of its own besides. */
 const LOOK = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms AS time, IFNULL(p.info, '') AS statement,
@@ -29,14 +38,14 @@ type SeenConnection = Omit<Connection, 'time' | 'inTransaction'> & {
 
 /** The server may go away and come back meanwhile, or another one may take its place. */
 export class DatabaseWatch {
-  readonly #url: string;
+  readonly #server: ConnectionOptions;
   readonly #accounts: readonly string[] | undefined;
   /** One for all queries, also for those that are sent while it is being made. */
   #sql: Promise<SqlConnection> | undefined;
 
   /** @param accounts those of the application; without them all are */
-  constructor(url: string, accounts?: readonly string[]) {
-    this.#url = url;
+  constructor(server: ConnectionOptions, accounts?: readonly string[]) {
+    this.#server = server;
     this.#accounts = accounts;
   }
 
@@ -62,7 +71,9 @@ export class DatabaseWatch {
         looks.push(
           rows.map((row) => ({ ...row, time: Number(row.time), inTransaction: row.inTransaction === 1 })),
         );
-      await sleep(LOOK_INTERVAL, undefined, { signal: end }).catch(() => undefined);
+      await sleep(LOOK_PAUSES[looks.length % LOOK_PAUSES.length], undefined, { signal: end }).catch(
+        () => undefined,
+      );
     }
     return looks;
   }
@@ -84,9 +95,11 @@ export class DatabaseWatch {
 
   /** Undefined when the server does not answer; the next query tries anew. */
   async #query<Row>(sql: string, values: unknown[] = []): Promise<Row[] | undefined> {
-    const connecting = (this.#sql ??= connected(this.#url));
+    const connecting = (this.#sql ??= connected(this.#server));
     try {
-      const [rows] = await (await connecting).query<(Row & RowDataPacket)[]>(sql, values);
+      const [rows] = await (
+        await connecting
+      ).query<(Row & RowDataPacket)[]>({ sql, timeout: ANSWER_TIMEOUT }, values);
       return rows;
     } catch {
       if (this.#sql === connecting) this.#sql = undefined;
@@ -99,8 +112,25 @@ export class DatabaseWatch {
   }
 }
 
-async function connected(url: string): Promise<SqlConnection> {
-  const sql = await createConnection(connectionOptions(url));
+/** What a server does for so many ms from now on; undefined when it could not be asked. */
+export async function watchFor(
+  ms: number,
+  {
+    server,
+    accounts,
+    signal,
+  }: { server: ConnectionOptions; accounts?: readonly string[]; signal: AbortSignal },
+): Promise<DatabaseUse | undefined> {
+  const watch = new DatabaseWatch(server, accounts);
+  try {
+    return await watch.until(sleep(ms, undefined, { signal }).catch(() => undefined));
+  } finally {
+    await watch.close();
+  }
+}
+
+async function connected(server: ConnectionOptions): Promise<SqlConnection> {
+  const sql = await createConnection({ ...server, connectTimeout: ANSWER_TIMEOUT });
   // Whoever sends the next query learns of it.
   sql.on('error', () => undefined);
   return sql;

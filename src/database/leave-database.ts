@@ -8,6 +8,6 @@ const PATIENCE = 1_000;
 /** A proxy in between may keep a connection open whose server has gone: nobody waits for that. */
 export async function leaveDatabase(connection: Connection | undefined): Promise<void> {
   if (connection === undefined) return;
-  await Promise.race([connection.end().catch(() => undefined), sleep(PATIENCE)]);
+  await Promise.race([connection.end().catch(() => undefined), sleep(PATIENCE, undefined, { ref: false })]);
   connection.destroy();
 }

@@ -35,7 +35,7 @@ export interface DatabaseUse {
   readonly acknowledging: number;
   /** How many waited for a row that another one had locked. */
   readonly locked: number;
-  /** Statements and commits a second. */
+  /** Statements a second, and those of them that are COMMIT; a write outside a transaction has none. */
   readonly statements: number;
   readonly commits: number;
   readonly refused: number;
@@ -54,6 +54,11 @@ export interface BusyStatement {
 const WAITS_FOR_REPLICA = /semi-?sync|ACK/i;
 const WAITS_FOR_DISK = /commit|group commit|updating status/i;
 const ENDS_TRANSACTION = /^commit\b/i;
+/**
+ * Seen at moments by chance, this share of the statements has run for at most this share of its time. The median would be off
+ * by up to twice the time when statements begin together.
+ */
+const QUANTILE = 0.75;
 
 export function databaseUse(
   looks: readonly (readonly Connection[])[],
@@ -93,6 +98,6 @@ function busiestOf(running: readonly Connection[]): BusyStatement | undefined {
   const [most] = [...byShape].toSorted(([, a], [, b]) => b.length - a.length);
   if (most === undefined) return undefined;
   const times = most[1].map(({ time }) => time).toSorted((a, b) => a - b);
-  // Seen at a moment by chance it has run for half of its time on average.
-  return { statement: most[0], active: most[1].length, time: 2 * (times[Math.floor(times.length / 2)] ?? 0) };
+  const time = (times[Math.floor(times.length * QUANTILE)] ?? 0) / QUANTILE;
+  return { statement: most[0], active: most[1].length, time };
 }

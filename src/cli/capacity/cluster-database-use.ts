@@ -1,0 +1,39 @@
+/** What the database of an application on a cluster does. Only its agent may see the connections of others, so that is asked. */
+import type { DatabaseUse } from '../../database/activity/database-use.ts';
+import { LONGEST_WATCH, PROOF_HEADER } from '../../database/activity/watch-request.ts';
+import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
+import { statusOfApp } from '../cluster-status.ts';
+import type { ClusterLoad, ClusterUsers } from '../load/cluster-load.ts';
+
+/** For the answer, after the time that is watched; ms. */
+const ANSWER_TIMEOUT = 15_000;
+
+interface Watching extends Pick<ClusterUsers, 'client' | 'object' | 'app'>, Pick<ClusterLoad, 'ask'> {
+  readonly signal: AbortSignal;
+}
+
+/** For so many ms from now on; undefined when it can't be seen. */
+export async function clusterDatabaseUse(watching: Watching, time: number): Promise<DatabaseUse | undefined> {
+  const { app, ask } = watching;
+  if (app.database === undefined) return undefined;
+  const ms = Math.min(LONGEST_WATCH, Math.round(time));
+  const use = app.database.topology === 'external' ? ask('watchDatabase', ms) : askAgent(watching, ms);
+  // The answer then says that the database was not seen.
+  return (await use.catch(() => undefined)) ?? undefined;
+}
+
+async function askAgent(
+  { client, object, app, ask, signal }: Watching,
+  ms: number,
+): Promise<DatabaseUse | undefined> {
+  const { namespace = client.namespace, name } = object.metadata;
+  const { members = [] } = statusOfApp(await readApp(client, { namespace, name })).database;
+  const server = members.find(({ role }) => role === 'primary')?.id ?? `${namesOf(app.name).database}-0`;
+  const agent = objectPath(RESOURCE_TYPES.Pod, { namespace, name: `${server}:${PORTS.state}` }, 'proxy');
+  const headers = { [PROOF_HEADER]: await ask('watchProof') };
+  const options = { headers, signal, timeoutMs: ms + ANSWER_TIMEOUT };
+  const { status, body } = await client.raw('POST', `${agent}/watch?for=${ms}`, options);
+  return status === 200 ? (JSON.parse(body.toString()) as DatabaseUse) : undefined;
+}

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { databaseUse, type Connection, type ServerCounters } from './database-use.ts';
+
+const BEFORE: ServerCounters = {
+  at: 0,
+  statements: 100,
+  commits: 10,
+  lockWaits: 0,
+  refused: 0,
+  mostConnections: 151,
+};
+const AFTER = { ...BEFORE, at: 2_000, statements: 500, commits: 30, lockWaits: 6_000 };
+
+function connection(statement: string, more: Partial<Connection> = {}): Connection {
+  return { command: 'Query', state: '', time: 0, statement, inTransaction: false, ...more };
+}
+
+test('connections are told apart by what they wait for', () => {
+  const look = [
+    connection('', { command: 'Sleep' }),
+    connection('', { command: 'Sleep', inTransaction: true }),
+    connection('COMMIT'),
+    connection('COMMIT', { state: 'Waiting for semi-sync ACK from slave' }),
+  ];
+  assert.deepEqual(databaseUse([look, look], BEFORE, AFTER), {
+    connections: 4,
+    active: 2,
+    held: 1,
+    committing: 1,
+    acknowledging: 1,
+    locked: 3,
+    statements: 200,
+    commits: 10,
+    refused: 0,
+    mostConnections: 151,
+  });
+});
+
+test('the time of a statement follows from its ages, also when it is mostly seen late', () => {
+  const timeOf = (ages: readonly number[]): number | undefined => {
+    const looks = ages.map((time) => [connection(`SELECT ${time}`, { time })]);
+    return databaseUse(looks, BEFORE, AFTER).busiest?.time;
+  };
+  assert.equal(timeOf(Array.from({ length: 100 }, (_, age) => age)), 100);
+  assert.equal(timeOf([3, 27, 28, 29, 30, 30, 30, 30]), 40);
+});

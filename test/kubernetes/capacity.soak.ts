@@ -1,0 +1,31 @@
+/** `capacity` with `--context` sees the database through its agent, and names a bottleneck that is put there. */
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { test } from 'node:test';
+import { Community } from './support/community.ts';
+import { query } from './support/database-access.ts';
+import { startHoldfast } from './support/holdfast.ts';
+import { shopFolder } from './support/shop-folder.ts';
+
+const SCENARIO = new URL('../../examples/community/capacity.yaml', import.meta.url);
+/** A pod is started, and on a busy machine everything takes its time; ms. */
+const VERB_TIMEOUT = 400_000;
+
+test('a slow statement is named as the limit, without its values', async () => {
+  await using holdfast = await startHoldfast();
+  await using app = await Community.in(holdfast, 'capacity');
+  await app.apply();
+  await using folder = await shopFolder(holdfast.cluster);
+  const onlyPayments = (await readFile(SCENARIO, 'utf8')).replace('weight: 10\n', 'weight: 10000\n');
+  await folder.write('capacity.yaml', `target: { within: 500ms }\n${onlyPayments}`);
+  await app.ready();
+  await query(app, "CREATE TRIGGER slow BEFORE INSERT ON transfers FOR EACH ROW DO SLEEP(0.25), 'hunter'");
+  const place = ['--context', '.', '--namespace', app.namespace];
+  const args = ['capacity', '--for', '1m', '--users', '2000', '--json', ...place];
+  const { code, stdout, stderr } = await folder.run(args, VERB_TIMEOUT);
+  assert.equal(code, 0, stdout + stderr);
+  const { limit, sentence } = JSON.parse(stdout) as Record<'limit' | 'sentence', string>;
+  assert.equal(limit, 'slow-statement', stdout);
+  assert.match(sentence, /^One MariaDB serves \d+ users/);
+  assert.doesNotMatch(stdout, /hunter/);
+});
