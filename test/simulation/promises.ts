@@ -173,10 +173,12 @@ export class Promises {
     if (refused?.spec !== before?.spec) this.#isStillWanted = refused?.spec === wanted;
   }
 
+  /** The first release may be ready before it is in force. */
   #noteReady(): void {
+    const { inForce = this.#spec } = this.#memory;
     const services = this.#api
       .all('Deployment')
-      .filter(({ metadata }) => this.#names.isServiceOf(this.#memory.inForce, metadata.name));
+      .filter(({ metadata }) => this.#names.isServiceOf(inForce, metadata.name));
     const releases = new Set(services.map((object) => this.#names.releaseOf(imageOf(object))));
     const [release] = releases;
     if (release !== undefined && releases.size === 1 && services.every(isComplete)) this.#ready.add(release);
