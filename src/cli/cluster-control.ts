@@ -15,7 +15,7 @@ import { appCondition } from '../platform/kubernetes/verbs/readiness.ts';
 import { retryMigrations } from '../platform/kubernetes/verbs/retry-migrations.ts';
 import { restartAnnotations, scaleAnnotations } from '../platform/kubernetes/wishes.ts';
 import { clusterPlaceOf, type ClusterPlace } from './cluster-place.ts';
-import { statusOfApp, withAsked, type Asked } from './cluster-status.ts';
+import { statusOfApp, stillAsked, withAsked, type Asked } from './cluster-status.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 /** How often an App is read while it is followed; ms. */
@@ -49,7 +49,9 @@ export class ClusterControl implements ApplicationControl {
     const { client, ref } = this.#place;
     try {
       const object = await readApp(client, ref);
-      this.#last = { object, status: withAsked(statusOfApp(object), object, this.#asked) };
+      const status = statusOfApp(object);
+      this.#asked = stillAsked(status, this.#asked);
+      this.#last = { object, status: withAsked(status, object, this.#asked) };
       return this.#last;
     } catch (error) {
       if (!(error instanceof KubeUnreachable) || this.#last === undefined) throw error;

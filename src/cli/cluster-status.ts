@@ -71,6 +71,14 @@ export function withAsked(status: ShownStatus, object: AppObject, asked: Asked):
   return { ...status, state: 'changing', waiting: [...status.waiting, ...waits] };
 }
 
+/** Without the numbers that the controller has heard of: the load, or somebody else, may change those again. */
+export function stillAsked({ services }: Status, asked: Asked): Asked {
+  const counts = Object.entries(asked.counts ?? {}).filter(
+    ([service, count]) => !services.some(({ name, wanted }) => name === service && wanted === count),
+  );
+  return { ...asked, counts: Object.fromEntries(counts) };
+}
+
 function isUnheard({ name, wanted, instances }: ServiceStatus, { counts, replaced }: Asked): boolean {
   const count = counts?.[name];
   if (count !== undefined && count !== wanted) return true;
