@@ -187,8 +187,7 @@ function controlOf({ controller, machine, place }: Parts, end: RunningApplicatio
     apply: (shell) => statusAfter(wantFile(shell)),
     async preview(shell) {
       const { app } = await loadApp(place.file, place.folder);
-      platform.useShell(shell);
-      return controller.preview(app);
+      return platform.tryShell(shell, () => controller.preview(app));
     },
     end: () => end(() => undefined, new AbortController().signal),
   };

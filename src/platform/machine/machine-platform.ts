@@ -1,4 +1,5 @@
 /** The platform of one machine. It gives each step to the part that carries it out, and collects what the parts observe. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import { availableParallelism, tmpdir } from 'node:os';
 import { defined } from '../../app/defined.ts';
@@ -50,6 +51,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   readonly #sessions: MachineSessions;
   readonly #load: MachineLoad;
   readonly #listeners = new Set<() => void>();
+  readonly #triedShell = new AsyncLocalStorage<MachinePlace['shell']>();
   #shell: MachinePlace['shell'];
   #app: App | undefined;
   #observed: Observation | undefined;
@@ -93,6 +95,11 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     this.#shell = { ...this.#shell, ...shell };
   }
 
+  /** As `useShell`, for `work` alone: whatever else is prepared, meanwhile or later, keeps its values. */
+  tryShell<Result>(shell: Readonly<Record<string, string>>, work: () => Result): Result {
+    return this.#triedShell.run({ ...this.#shell, ...shell }, work);
+  }
+
   /** Tries everything again at once that has failed, because the user has corrected something. */
   async tryAgain(): Promise<void> {
     this.#migrations.retry();
@@ -105,7 +112,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     standing?: Standing<MachinePrepared>,
   ): Promise<MachinePrepared> {
     const { folder, state } = this.#place;
-    const around = { folder, state, shell: this.#shell };
+    const around = { folder, state, shell: this.#triedShell.getStore() ?? this.#shell };
     const known = defined({ standing });
     return prepare({ app, restarts, around, ports: this.#ports, table: this.#table, ...known });
   }
