@@ -1,10 +1,11 @@
 /**
  * Runs a command in a container, by WebSocket (https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/,
- * connect GET requests to exec of Pod). What it writes is not read, and neither is how it ended.
+ * connect GET requests to exec of Pod). What it writes is not read.
  */
 import { randomBytes } from 'node:crypto';
 import type http from 'node:http';
 import type { ExchangeRequest } from './exchange.ts';
+import { exitCodeIn } from './exec-status.ts';
 import { KubeUnreachable, refusal } from './kube-error.ts';
 import { objectPath, RESOURCE_TYPES, type ObjectRef } from './kube-object.ts';
 
@@ -35,17 +36,21 @@ export function execRequest({ pod, container, command }: ContainerCommand): Exch
   };
 }
 
-/** Resolves when the server closes the connection, which it does once the command has ended. @throws KubeApiError */
-export async function untilClosed(request: http.ClientRequest, attempt: string): Promise<void> {
+/**
+ * Resolves when the server closes the connection, which it does once the command has ended.
+ * @returns its exit code, if the server has told one. @throws KubeApiError
+ */
+export async function untilClosed(request: http.ClientRequest, attempt: string): Promise<number | undefined> {
   const limit = AbortSignal.timeout(EXEC_TIMEOUT);
   const stop = (): void => void request.destroy(new Error(`it took more than ${EXEC_TIMEOUT / 1000} s`));
   limit.addEventListener('abort', stop);
   try {
-    await new Promise<void>((resolve, reject) => {
-      request.once('upgrade', (_, socket) => {
+    return await new Promise<number | undefined>((resolve, reject) => {
+      request.once('upgrade', (_, socket, head) => {
+        const chunks: Buffer[] = [head];
         limit.addEventListener('abort', () => socket.destroy());
-        socket.once('close', () => resolve()).on('error', () => undefined);
-        socket.once('end', () => socket.destroy()).resume();
+        socket.once('close', () => resolve(exitCodeIn(Buffer.concat(chunks)))).on('error', () => undefined);
+        socket.once('end', () => socket.destroy()).on('data', (chunk: Buffer) => chunks.push(chunk));
       });
       request.once('response', (response) => {
         response

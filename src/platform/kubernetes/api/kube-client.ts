@@ -201,8 +201,8 @@ export class KubeClient {
     return this.#transport.stream(path, { signal, onOpen });
   }
 
-  /** Runs a command in a container until it has ended, however it does. */
-  async exec(command: ContainerCommand): Promise<void> {
+  /** Runs a command in a container until it has ended, however it does. @returns its exit code, if that is known */
+  async exec(command: ContainerCommand): Promise<number | undefined> {
     return this.#transport.exec(command);
   }
 

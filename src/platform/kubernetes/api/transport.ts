@@ -90,11 +90,11 @@ export class Transport {
     }
   }
 
-  /** Runs a command in a container until it has ended, however it does. */
-  async exec(command: ContainerCommand): Promise<void> {
+  /** Runs a command in a container until it has ended, however it does. @returns its exit code, if that is known */
+  async exec(command: ContainerCommand): Promise<number | undefined> {
     const credentials = await this.#connection.credentials(false);
     const request = openRequest(this.#connection, this.#agent, credentials, execRequest(command));
-    await untilClosed(request, `run a command in pod ${keyOf(command.pod)}`);
+    return untilClosed(request, `run a command in pod ${keyOf(command.pod)}`);
   }
 
   /** Closes unused connections; those in use end with their requests. */
