@@ -73,3 +73,17 @@ test('what is wrong before anything happens is told once', () => {
   const wrong = { ...right, problem: 'GET /cart: 404' };
   assert.deepEqual(wrongBefore([right, wrong, wrong]), ['GET /cart: 404']);
 });
+
+test('a step that nobody took before the fault is judged by the other steps, also when there were none', () => {
+  const step = 'GET /orders';
+  for (const before of [[right], []]) {
+    assert.deepEqual(judged({ step }, { before }), NOTHING);
+    assert.deepEqual(judged({ step, status: 404 }, { before }), NOTHING, 'the scenario expects it');
+    assert.deepEqual(judged({ step, status: 302 }, { before }), LOST);
+    assert.deepEqual(judged({ step, losesCookie: true }, { before }), LOST);
+  }
+  const before = [right, { ...right, status: 303 }, { ...right, losesCookie: true }];
+  assert.deepEqual(judged({ step, status: 302 }, { before }), NOTHING);
+  assert.deepEqual(judged({ step, losesCookie: true }, { before }), NOTHING);
+  assert.deepEqual(judged({ step, status: 302, losesCookie: true }, { before }), LOST);
+});

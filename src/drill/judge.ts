@@ -49,7 +49,7 @@ export function judge({ before, around, fault, mayFail }: History): Judgement {
     askedAgain: around.filter(({ repeated, problem }) => repeated > 0 && problem === undefined).length,
   };
   for (const request of around) {
-    const lost = lostSession(request, usual);
+    const lost = lostSession(request, usual.get(request.step), before);
     if (lost !== undefined) judgement.lostSessions.push({ request, what: lost });
     else if (request.problem !== undefined) {
       const list = mayFail && wasUnderWay(request, fault) ? judgement.tolerated : judgement.failed;
@@ -66,6 +66,7 @@ export function wrongBefore(before: readonly Asked[]): readonly string[] {
 
 /** These say that the request came at a bad time, not that something is missing. */
 const COMES_LATER = new Set([408, 425, 429]);
+const NOT_MODIFIED = 304;
 
 /** What the answers to each step were like. */
 interface Usual {
@@ -87,15 +88,26 @@ function usualAnswers(before: readonly Asked[]): ReadonlyMap<string, Usual> {
   );
 }
 
-function lostSession(request: Asked, usual: ReadonlyMap<string, Usual>): string | undefined {
+function lostSession(request: Asked, usual: Usual | undefined, before: readonly Asked[]): string | undefined {
   const { step, status, problem, losesCookie } = request;
   if (status === undefined || status >= 500 || COMES_LATER.has(status)) return undefined;
   if (problem !== undefined) return problem;
-  const { kinds, changesCookies } = usual.get(step) ?? {};
+  if (usual === undefined) return unlikeOtherSteps(request, before);
   // Such as a way to the log-in page.
-  if (kinds?.has(kindOf(request)) === false) return `${step}: ${status}, which it never was before`;
-  if (losesCookie && changesCookies === false) return `${step}: the user got a new session`;
+  if (!usual.kinds.has(kindOf(request))) return `${step}: ${status}, which it never was before`;
+  if (losesCookie && !usual.changesCookies) return `${step}: the user got a new session`;
   return undefined;
+}
+
+/** A step that nobody took before the fault may lead elsewhere, or change a cookie, only as another step did. */
+function unlikeOtherSteps(request: Asked, before: readonly Asked[]): string | undefined {
+  const { step, status, losesCookie } = request;
+  const leadsElsewhere = kindOf(request) === 3 && status !== NOT_MODIFIED;
+  if (!leadsElsewhere && !losesCookie) return undefined;
+  if (before.some((other) => kindOf(other) === kindOf(request) && other.losesCookie === losesCookie))
+    return undefined;
+  const answer = `${status}${losesCookie ? ' with a new session' : ''}`;
+  return `${step}: ${answer}, which no step had before; nobody had taken this one, see --calm`;
 }
 
 /** Right, elsewhere, or wrong. */
