@@ -5,8 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -18,6 +17,7 @@ import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import { leaveDatabase } from '../database/leave-database.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
+import { passingFolder, type PassingFolder } from './passing-folder.ts';
 import { requireFreeSchema } from './writes.ts';
 
 const STEPS = Array.from({ length: 30 }, (_, index) => index + 1);
@@ -54,11 +54,11 @@ export async function killMigrator(scene: MigratorScene): Promise<KilledMigrator
   const sql = await createConnection(connectionOptions(scene.url));
   // Its end is seen by whoever asks next.
   sql.on('error', () => undefined);
-  const folder = await mkdtemp(join(tmpdir(), 'holdfast-drill-'));
+  const folder = await passingFolder('holdfast-drill-');
   const old = new OldVersion(scene.url);
   try {
     await sql.query(`CREATE OR REPLACE DATABASE ${DRILL_SCHEMA}`);
-    const statements = await writeMigrations(join(folder, 'migrations'));
+    const statements = await writeMigrations(join(folder.path, 'migrations'));
     const ends: RunEnd[] = [];
     old.start();
     for (const steps of [...KILLED_AFTER, Infinity])
@@ -68,7 +68,7 @@ export async function killMigrator(scene: MigratorScene): Promise<KilledMigrator
     return { kills: ends.filter(({ isKilled }) => isKilled).length, statements, wrong };
   } finally {
     await old.end();
-    await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+    await folder.remove();
     // Otherwise the next drill removes it.
     await sql.query(`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`).catch(() => undefined);
     await leaveDatabase(sql);
@@ -96,7 +96,7 @@ interface RunEnd {
 
 async function runUntil(
   isTime: () => Promise<boolean>,
-  folder: string,
+  { path: folder, hold }: PassingFolder,
   scene: MigratorScene,
 ): Promise<RunEnd> {
   const { url, program, searchPath, signal } = scene;
@@ -106,10 +106,10 @@ async function runUntil(
     [program, 'migrate', 'run', '--folder', join(folder, 'migrations')],
     {
       env: { DATABASE_URL, PATH: searchPath, TMPDIR: folder, XDG_CACHE_HOME: folder },
-      stdio: ['ignore', 'ignore', 'pipe'],
+      stdio: ['ignore', 'ignore', 'pipe', hold],
     },
   );
-  const ended = Promise.all([text(migrator.stderr), once(migrator, 'close')]);
+  const ended = Promise.all([migrator.stderr === null ? '' : text(migrator.stderr), once(migrator, 'close')]);
   const limit = AbortSignal.any([signal, AbortSignal.timeout(RUN_TIMEOUT)]);
   const runs = (): boolean => migrator.exitCode === null && migrator.signalCode === null;
   try {
