@@ -5,7 +5,7 @@ import { loadApp, locateApp } from '../app/load.ts';
 import { valueAt } from '../app/raw-value.ts';
 import { readYaml } from '../app/yaml-text.ts';
 import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
-import { kubeconfigConnection } from '../platform/kubernetes/api/kubeconfig.ts';
+import { kubeconfigConnection, kubeconfigContext } from '../platform/kubernetes/api/kubeconfig.ts';
 import { appNames, type AppRef } from '../platform/kubernetes/verbs/app-access.ts';
 import { MANAGER } from '../platform/kubernetes/verbs/field-managers.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
@@ -32,6 +32,16 @@ export async function clusterOf(options: CommonOptions, { env }: VerbContext): P
   const connection = await kubeconfigConnection({ env, context });
   const client = new KubeClient(connection, { userAgent: `holdfast/${version()}`, manager: MANAGER });
   return { client, namespace: options.namespace ?? client.namespace };
+}
+
+/** The options with context and namespace by name, so that they mean the same when the kubeconfig's current ones change. */
+export async function withNamedPlace<Options extends CommonOptions>(
+  options: Options,
+  { env }: Pick<VerbContext, 'env'>,
+): Promise<Options> {
+  const context = options.context === CURRENT ? undefined : options.context;
+  const { name, namespace } = await kubeconfigContext({ env, context });
+  return { ...options, context: name, namespace: options.namespace ?? namespace };
 }
 
 /** The App that the nearest file names; without a file the only one of the namespace. */

@@ -236,7 +236,8 @@ function addProving(add: AddVerb): void {
     .option('--scenario <file>', 'what users do (default: as for capacity)')
     .option('--calm <time>', 'how long the load goes on before it, and after all is ready again', '5s')
     .option('--yes', "also an installation that isn't marked with `testing: true`")
-    .addOption(new Option('--release-node <name>', 'undo the drain of a node').hideHelp());
+    .addOption(new Option('--release-node <name>', 'undo the drain of a node').hideHelp())
+    .addOption(new Option('--take-back <service=image>', 'undo a bad release').hideHelp());
   onCluster(
     add<WaitOptions>('wait', 'wait until an App is ready; in a pod without a context', async (c, o) =>
       (await import('./wait.ts')).wait(o, c),

@@ -23,6 +23,7 @@ import { painter } from './render-status.ts';
 import type { RunningApplication } from './running-application.ts';
 import { removedText, type ApplicationPlace } from './application-place.ts';
 import { schemaHint } from './schema-hint.ts';
+import { shellValues } from './shell-values.ts';
 import { showOutput } from './show-output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
@@ -257,16 +258,4 @@ async function statusOrNotRunning(client: MachineControl): Promise<Status | unde
 
 function clientOf({ state }: Target): MachineControl {
   return controlClient(controlSocket(state));
-}
-
-/** The variables that the file takes from the shell: the running controller has another shell than this one. */
-function shellValues({ app, shell }: Target): Record<string, string> {
-  const sources = [
-    ...app.services.flatMap((service) => Object.values(service.env)),
-    ...(app.database?.topology === 'external' ? [app.database.url, app.database.replicas] : []),
-  ];
-  const names = sources.flatMap((source) => (source?.kind === 'from' ? [source.variable] : []));
-  return Object.fromEntries(
-    names.flatMap((name) => (shell[name] === undefined ? [] : [[name, shell[name]]])),
-  );
 }

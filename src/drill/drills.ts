@@ -52,7 +52,7 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     mayFail: false,
   },
   scale: {
-    does: 'gives a service one instance more, and takes it away again',
+    does: 'gives a service one instance more, or one less where none may have more, and then the number that it had',
     noticed: 'nothing; some answers take longer',
     mayFail: false,
   },
@@ -103,7 +103,7 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     writesTo: 'ledger',
   },
   'drain-node': {
-    does: 'lets a node take no new pods, evicts those of the application, and gives the node back',
+    does: 'lets a node with instances take no new pods, rather not that of the users, evicts those of the application, and gives the node back',
     noticed: 'nothing; some answers take longer',
     mayFail: false,
   },

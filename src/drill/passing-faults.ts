@@ -15,23 +15,27 @@ export const FAULT_SECONDS = 5;
 export const standStill: PassingFault = (victims) => [
   '/bin/sh',
   '-c',
-  `kill -s STOP -- "$1"; sleep ${FAULT_SECONDS}; kill -s CONT -- "$1"`,
+  `kill -s STOP -- "$1" || exit; sleep ${FAULT_SECONDS}; kill -s CONT -- "$1"`,
   'sh',
   victims === 'container' ? '-1' : `-${victims.group}`,
 ];
 
-/** Twice at the end: a process that was started just then has inherited the limit. The group is the third field behind the name (proc(5)). */
-const WITHOUT_ROOM = `group=$1
+/**
+ * Fails when it has limited no process but itself. Twice at the end: a process that was started just then has inherited the limit.
+ * The group is the third field behind the name (proc(5)).
+ */
+const WITHOUT_ROOM = `group=$1 limited=
 limit() {
   size=$1
   for folder in /proc/[0-9]*; do
     read -r stat < "$folder/stat" || continue
     set -- \${stat##*) }
-    if [ "$group" = any ] || [ "$group" = "$3" ]; then prlimit --pid "\${folder#/proc/}" --fsize="$size:"; fi
+    [ "$group" = any ] || [ "$group" = "$3" ] || continue
+    [ "$folder" != "/proc/$$" ] && prlimit --pid "\${folder#/proc/}" --fsize="$size:" && limited=yes
   done
 }
 before=$(prlimit --fsize --output SOFT --noheadings --raw) || exit
-limit 0; sleep ${FAULT_SECONDS}; limit "$before"; limit "$before"; true`;
+limit 0; [ "$limited" ] || exit; sleep ${FAULT_SECONDS}; limit "$before"; limit "$before"; true`;
 
 /** The kernel refuses the processes every write to a file. The disk is not filled, since others need it. */
 export const withoutRoom: PassingFault = (victims) => [

@@ -13,7 +13,13 @@ function shown(outcome: Partial<Outcome>, lost: readonly string[] = []): Shown {
   const nothing = { lostSessions: [], failed: [], tolerated: [], askedAgain: 0 };
   const figures = { requests: 1, began: 10, backAfter: 20 };
   const times = latencies([request], { began: 10, gone: 20, back: 30 });
-  return { drill, outcome: { ...nothing, ...figures, latencies: times, ...outcome }, moved: [], lost };
+  return {
+    drill,
+    outcome: { ...nothing, ...figures, latencies: times, ...outcome },
+    moved: [],
+    lost,
+    wrong: [],
+  };
 }
 
 test('a drill passes with what is tolerated, and fails with each thing that any of its checkers finds', () => {
@@ -23,6 +29,7 @@ test('a drill passes with what is tolerated, and fails with each thing that any 
     shown({ failed: findings }),
     shown({ notBack: 'not ready again within 120 s' }),
     shown({}, ['1 of 9 writes that the database had acknowledged']),
+    { ...shown({}), wrong: ['the writes could not be checked'] },
   ]) {
     assert.equal(hasPassed(broken), false);
     assert.match(textReport(broken), /✘ .*\nFAIL {2}kill-instance$/);

@@ -11,6 +11,8 @@ export interface Shown {
   /** What is at another place or new since, and what the application itself says that it has lost. */
   readonly moved: readonly string[];
   readonly lost: readonly string[];
+  /** What else is not as it is promised, or could not be checked. */
+  readonly wrong: readonly string[];
   /** How many writes of the drill's own were acknowledged, if it made any. */
   readonly writes?: number;
 }
@@ -18,13 +20,13 @@ export interface Shown {
 /** So many kinds of failures are told; `--json` has all. */
 const MOST_KINDS = 5;
 
-export function hasPassed({ outcome, lost }: Shown): boolean {
+export function hasPassed({ outcome, lost, wrong }: Shown): boolean {
   const { lostSessions, failed, notBack } = outcome;
-  return lostSessions.length + failed.length + lost.length === 0 && notBack === undefined;
+  return lostSessions.length + failed.length + lost.length + wrong.length === 0 && notBack === undefined;
 }
 
 export function textReport(shown: Shown): string {
-  const { drill, outcome, moved, lost, writes } = shown;
+  const { drill, outcome, moved, lost, wrong, writes } = shown;
   const { requests, lostSessions, failed, tolerated, askedAgain, latencies, notBack } = outcome;
   const { before, during, after } = latencies;
   return [
@@ -41,13 +43,14 @@ export function textReport(shown: Shown): string {
     ...kindsOf(lostSessions).map((text) => `  ✘ lost     ${text}`),
     ...lost.map((text) => `  ✘ lost     ${text}`),
     ...kindsOf(failed).map((text) => `  ✘ failed   ${text}`),
+    ...wrong.map((text) => `  ✘ ${text}`),
     ...(notBack === undefined ? [] : [`  ✘ ${notBack}`]),
     `${hasPassed(shown) ? 'PASS' : 'FAIL'}  ${drill.name}`,
   ].join('\n');
 }
 
 export function jsonReport(shown: Shown): object {
-  const { drill, outcome, moved, lost, writes } = shown;
+  const { drill, outcome, moved, lost, wrong, writes } = shown;
   const { lostSessions, failed, tolerated, began, ...figures } = outcome;
   const told = (findings: readonly Finding[]): object[] => findings.map((one) => toldOf(one, began));
   return {
@@ -55,6 +58,7 @@ export function jsonReport(shown: Shown): object {
     passed: hasPassed(shown),
     moved,
     lost,
+    wrong,
     ...(writes === undefined ? {} : { writes }),
     ...figures,
     lostSessions: told(lostSessions),

@@ -23,6 +23,8 @@ export interface Scene {
   readonly drill: Drill;
   readonly load: Pick<DrillLoad, 'goOn' | 'enough' | 'now'>;
   readonly users: number;
+  /** The names of the steps that they take. */
+  readonly steps: readonly string[];
   /** How long the load goes on before anything happens, and after everything is ready again; ms. */
   readonly calm: number;
   /** Does it to the application. Resolves when nothing can reach any more what has died, or with what could not be done. */
@@ -46,11 +48,14 @@ export interface Outcome extends Judgement {
 
 /** Requests are to be under way when it happens; ms. */
 const LEAD = 500;
+/** While a step has not been taken, the calm goes on for one more round; ms, and how many at most. */
+const CALM_ROUND = 1_000;
+const MOST_CALM_ROUNDS = 5;
 
 export async function runDrill(scene: Scene): Promise<Outcome> {
   const { drill, load, calm, progress, harm, recovery, signal } = scene;
   progress('users are at work');
-  const { history: before } = await whileAtWork(scene, () => pause(calm, signal));
+  const before = await calmHistory(scene);
   const wrong = wrongBefore(before);
   if (wrong.length > 0)
     throw new OperationError(
@@ -77,6 +82,17 @@ export async function runDrill(scene: Scene): Promise<Outcome> {
     latencies: latencies([...before, ...around], fault),
     ...(notBack === undefined ? {} : { notBack }),
   };
+}
+
+/** Each step is judged best by its own answers from before the fault. */
+async function calmHistory(scene: Scene): Promise<readonly Asked[]> {
+  const during = async (ms: number): Promise<readonly Asked[]> =>
+    (await whileAtWork(scene, () => pause(ms, scene.signal))).history;
+  let history = await during(scene.calm);
+  const isTaken = (name: string): boolean => history.some(({ step }) => step === name);
+  for (let round = 0; round < MOST_CALM_ROUNDS && !scene.steps.every(isTaken); round += 1)
+    history = [...history, ...(await during(CALM_ROUND))];
+  return history;
 }
 
 async function whileAtWork<Result>(

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { UserError } from '../app/failure.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { parseConnectionUrl } from '../database/connection-url.ts';
+import { Interrupted } from '../load/interrupted.ts';
 
 /** Between two writes; ms. */
 export const WRITE_PAUSE = 10;
@@ -13,13 +14,13 @@ export const WRITES_TIMEOUT = 60_000;
 export interface Writes {
   /** How many are acknowledged, as far as it is known here. */
   readonly count: number;
-  start(): Promise<void>;
+  start(signal?: AbortSignal): Promise<void>;
   /** Resolves when a write that was begun after the call is acknowledged; false when none is for too long. */
   next(signal: AbortSignal): Promise<boolean>;
-  /** Stops writing. @returns the numbers that were acknowledged and are not there */
-  lost(): Promise<readonly number[]>;
-  /** Takes everything of its own away. */
-  end(): Promise<void>;
+  /** Stops writing. @returns the numbers that were acknowledged and are not there. @throws when that can't be seen */
+  lost(signal?: AbortSignal): Promise<readonly number[]>;
+  /** Takes everything of its own away; once `signal` is aborted, that is tried once only. */
+  end(signal?: AbortSignal): Promise<void>;
 }
 
 /** False when writes stay away for too long. */
@@ -27,6 +28,22 @@ export async function untilAcknowledged(isSo: () => boolean, signal: AbortSignal
   const limit = AbortSignal.any([signal, AbortSignal.timeout(WRITES_TIMEOUT)]);
   while (!isSo() && !limit.aborted) await sleep(WRITE_PAUSE);
   return isSo();
+}
+
+/** Waits for `work` no longer than until the user has ended it. @throws Interrupted */
+export async function unlessInterrupted<Result>(
+  work: Promise<Result>,
+  signal?: AbortSignal,
+): Promise<Result> {
+  const { promise: interrupted, reject } = Promise.withResolvers<never>();
+  const stop = (): void => reject(new Interrupted());
+  if (signal?.aborted === true) stop();
+  signal?.addEventListener('abort', stop);
+  try {
+    return await Promise.race([interrupted, work]);
+  } finally {
+    signal?.removeEventListener('abort', stop);
+  }
 }
 
 /** A drill removes its schema. @throws UserError when that is the application's */

@@ -7,9 +7,13 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { drillsOn } from '../../src/drill/drills.ts';
 import { killMigrator } from '../../src/drill/killed-migrator.ts';
 import { NumberedWrites } from '../../src/drill/numbered-writes.ts';
 import { withoutRoom } from '../../src/drill/passing-faults.ts';
+import { runDrill } from '../../src/drill/run-drill.ts';
+import type { Asked } from '../../src/load/asked.ts';
+import { Interrupted } from '../../src/load/interrupted.ts';
 import { eventually } from '../support/haproxy.ts';
 import { startMariadb, testAccounts } from '../support/mariadb.ts';
 import { program } from '../support/programs.ts';
@@ -47,7 +51,24 @@ describe('parts of drills', { concurrency: true }, () => {
     await using sql = await createConnection(connectionOptions(url));
     await sql.query('DELETE FROM holdfast_drill.written WHERE number = 2');
     assert.deepEqual(await writes.lost(), [2]);
+    await sql.query('DROP DATABASE holdfast_drill');
+    assert.equal((await writes.lost()).length, writes.count, 'with the table all are lost');
     await writes.end();
+  });
+
+  it('a database that stays away is given up, at Ctrl-C or after its time', async (t) => {
+    const server = await startMariadb();
+    t.after(() => server.close());
+    const url = server.urlOf(testAccounts.migrator);
+    const [patient, hasty] = [new NumberedWrites(url, 2 ** 30), new NumberedWrites(url, 1)];
+    await patient.start();
+    await server.close();
+    const user = new AbortController();
+    const lost = patient.lost(user.signal);
+    user.abort();
+    await assert.rejects(lost, Interrupted);
+    await assert.rejects(patient.end(user.signal));
+    await assert.rejects(hasty.lost(), /the database does not answer the drill/);
   });
 
   it('a full disk concerns one group of processes, and ends by itself', async (t) => {
@@ -62,4 +83,37 @@ describe('parts of drills', { concurrency: true }, () => {
     assert.deepEqual(await over, [0, null]);
     assert.equal(largestFile(group), before);
   });
+});
+
+const order: Asked = {
+  user: 1,
+  step: 'POST /order',
+  due: 0,
+  sent: 0,
+  answered: 1,
+  repeated: 0,
+  status: 303,
+  losesCookie: false,
+};
+
+it('the fault waits until each step has been taken, so that its usual redirect is no lost session', async (t) => {
+  const [drill = assert.fail()] = drillsOn('machine');
+  const histories = [[], [order], [order]];
+  const nothing = (): Promise<undefined> => Promise.resolve(undefined);
+  const { requests, lostSessions } = await runDrill({
+    drill,
+    load: {
+      goOn: () => Promise.resolve(histories.shift() ?? []),
+      enough: () => undefined,
+      now: () => Promise.resolve(0),
+    },
+    users: 1,
+    steps: [order.step],
+    calm: 0,
+    harm: nothing,
+    recovery: nothing,
+    progress: () => undefined,
+    signal: t.signal,
+  });
+  assert.deepEqual([requests, lostSessions], [2, []]);
 });

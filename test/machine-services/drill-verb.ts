@@ -7,6 +7,8 @@ export interface Drilled {
   readonly passed: boolean;
   readonly moved: readonly string[];
   readonly lost: readonly string[];
+  readonly wrong: readonly string[];
+  readonly notBack?: string;
   readonly requests: number;
   readonly lostSessions: readonly { readonly user: number; readonly what: string }[];
   readonly failed: readonly { readonly user: number; readonly what: string }[];

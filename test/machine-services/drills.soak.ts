@@ -1,6 +1,9 @@
 /** Each drill passes on an application that keeps what it has, and fails on one that loses its sessions. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { mkdtempDisposable, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Status } from '../../src/controller/status.ts';
 import { AppFolder } from '../support/app-folder.ts';
@@ -116,4 +119,63 @@ services:
     const status = (): Promise<Status | undefined> => app.status().catch(() => undefined);
     await eventually('all is ready', async () => (await status())?.state === 'ready');
   });
+});
+
+const KEYED = `name: shop
+testing: true
+services:
+  shop: { run: "${services.counter}", instances: { min: 2, max: 3 }, env: { KEY: { from: SHOP_KEY } } }
+`;
+
+test('kill-controller is refused where another controller would change something', async (t) => {
+  const env: Record<string, string> = { SHOP_KEY: 'first' };
+  await using app = await AppFolder.create(KEYED, { env });
+  await app.must('up', '--detach');
+  const refused = async (words: RegExp): Promise<void> => {
+    const before = [app.controllerPid(), app.pids()];
+    const { code, stderr } = await app.run(['drill', 'kill-controller', '--calm', '1s']);
+    assert.deepEqual([code, app.controllerPid(), app.pids()], [2, ...before], stderr);
+    assert.match(stderr, words);
+  };
+
+  await t.test('but not because its folder is named by a link', async () => {
+    const link = join(app.path, '..', 'link');
+    await symlink(app.path, link);
+    const before = app.pids();
+    await app.must('drill', 'kill-controller', '--calm', '0s', '--app', link);
+    assert.deepEqual(app.pids(), before);
+  });
+  await t.test('by a file that is not in force', async () => {
+    await app.edit('max: 3', 'max: 4');
+    await refused(/the file has changes.*holdfast up/);
+  });
+  await t.test('by a value from an earlier shell, which the question does not bring back', async () => {
+    env['SHOP_KEY'] = 'second';
+    await app.must('up', '--detach');
+    await refused(/would change the application \(shop.*holdfast down/);
+    await app.must('restart', 'shop');
+    for (const { pid } of serviceOf(await app.status(), 'shop').instances)
+      assert.match(readFileSync(`/proc/${pid}/environ`, 'utf8'), /\0KEY=second\0/);
+  });
+  await t.test('by a variable that came later', async () => {
+    env['LATER'] = 'new';
+    await app.edit('SHOP_KEY', 'LATER');
+    await app.must('up', '--detach');
+    await refused(/would lack LATER/);
+  });
+});
+
+test('a kill-migrator that is killed leaves no folder', async () => {
+  await using temporary = await mkdtempDisposable(join(tmpdir(), 'tmp-'));
+  const yaml = SEVERAL.replace('replication', 'single');
+  await using app = await AppFolder.create(yaml, { env: { TMPDIR: temporary.path } });
+  await app.must('up', '--detach');
+  const hasFolder = (): boolean =>
+    readdirSync(temporary.path).some((name) => name.startsWith('holdfast-drill-'));
+  const migrates = (): boolean => app.processes().some(({ command }) => command.includes('migrate'));
+  const verb = app.start(['drill', 'kill-migrator', '--calm', '1s']);
+  await eventually('the migrator is at work', () => hasFolder() && migrates());
+  verb.signal('SIGKILL');
+  await verb.result;
+  await eventually('nothing is left', () => !migrates() && !hasFolder());
 });

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { appFromData } from '../../app/parse.ts';
+import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { fateOf, missingImage } from './bad-release.ts';
+import { badRelease, fateOf, missingImage, takeBadReleaseBack } from './bad-release.ts';
+import type { Drilled } from './drill-harm.ts';
 
 function app(generation: number, observedGeneration: number, ...holding: string[]): AppObject {
   const conditions = holding.map((type) => ({ type, status: 'True' }));
@@ -27,4 +30,49 @@ test('the image that does not exist is of the same repository', () => {
       missingImage(`registry.example:5000/shop/login${end}`),
       'registry.example:5000/shop/login:holdfast-drill-does-not-exist',
     );
+});
+
+const specWith = (image: string): object => ({ name: 'shop', services: { web: { image } } });
+
+/**
+ * Drills an App that had `web:1` when the verb began, and has `web:2` now.
+ * @param meanwhile what somebody releases during the drill
+ * @returns the images that it gets
+ */
+async function imagesOfDrill(meanwhile?: string): Promise<string[]> {
+  const images = ['web:2'];
+  const read = (): AppObject => ({
+    ...app(images.length, images.length, 'Stalled', 'RolledBack'),
+    spec: specWith(images.at(-1) ?? ''),
+  });
+  const client = {
+    get: () => Promise.resolve(read()),
+    mergePatch: (
+      _type: unknown,
+      _ref: unknown,
+      { spec }: { spec: { services: { web: { image: string } } } },
+    ) => {
+      images.push(spec.services.web.image);
+      const changed = read();
+      if (meanwhile !== undefined) images.push(meanwhile);
+      return Promise.resolve(changed);
+    },
+  } as unknown as KubeClient;
+  const interrupted = new AbortController().signal;
+  const drilled = { options: [], context: {}, interrupted, patience: 60_000, control: { pace: 0 } };
+  const ref = { namespace: 'shop', name: 'shop' };
+  const place = { client, app: appFromData(specWith('web:1')), namespace: 'shop' };
+  await badRelease(place, drilled as unknown as Drilled, ([, , release = '']) => ({
+    undo: () => takeBadReleaseBack({ client, ref }, release).then(() => 0),
+    drop: () => undefined,
+  })).act();
+  return images;
+}
+
+test('the image that is put back is the one from just before the bad release', async () => {
+  assert.deepEqual(await imagesOfDrill(), ['web:2', missingImage('web'), 'web:2']);
+});
+
+test('what somebody releases during the drill stays', async () => {
+  assert.deepEqual(await imagesOfDrill('web:3'), ['web:2', missingImage('web'), 'web:3']);
 });

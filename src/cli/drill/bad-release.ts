@@ -1,13 +1,16 @@
 /** A release that never gets ready, on a cluster: Holdfast has to take it back by itself. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
+import { valueAt } from '../../app/raw-value.ts';
 import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { changeApp, readApp } from '../../platform/kubernetes/verbs/app-access.ts';
+import { changeApp, readApp, type AppChange } from '../../platform/kubernetes/verbs/app-access.ts';
 import { appCondition, readinessOf } from '../../platform/kubernetes/verbs/readiness.ts';
 import { withImages } from '../../platform/kubernetes/verbs/releases.ts';
+import type { ClusterPlace } from '../cluster-place.ts';
 import { instancesOf, NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
-import { undoneBy } from './lease.ts';
+import { undoneAfter, undoneBy } from './lease.ts';
 
 const TAG = 'holdfast-drill-does-not-exist';
 
@@ -17,16 +20,16 @@ interface Place {
   readonly namespace: string;
 }
 
-/** @throws NothingToHarm */
-export function badRelease({ client, app, namespace }: Place, drilled: Drilled): Harm {
-  const { name, image } = app.services.toSorted((a, b) => a.health.start - b.health.start)[0] ?? {};
-  if (name === undefined || image === undefined) throw new NothingToHarm('no service has an image');
+/** @param leaseBy makes the lease of a verb. @throws NothingToHarm */
+export function badRelease({ client, app, namespace }: Place, drilled: Drilled, leaseBy = undoneBy): Harm {
+  const { name } = app.services.toSorted((a, b) => a.health.start - b.health.start)[0] ?? {};
+  if (name === undefined) throw new NothingToHarm('the application has no service');
   const { options, context, interrupted, patience, control } = drilled;
   const ref = { namespace, name: app.name };
   const found = { moved: [] as string[], lost: [] };
-  const released = async (): Promise<string | undefined> => {
-    const images = { [name]: missingImage(image) };
-    const object = await changeApp(client, ref, ({ spec }) => ({ spec: withImages(spec, images) }));
+  const released = async (image: string): Promise<string | undefined> => {
+    const object = await changeApp(client, ref, replacing(name, image, missingImage(image)));
+    if (imageOf(object, name) !== missingImage(image)) return `the release of ${name} ${WRONG.replaced}`;
     const [began, limit] = [performance.now(), AbortSignal.any([interrupted, AbortSignal.timeout(patience)])];
     let fate: Fate = 'waits';
     while (fate === 'waits' && !limit.aborted) {
@@ -40,19 +43,40 @@ export function badRelease({ client, app, namespace }: Place, drilled: Drilled):
   };
   return {
     act: async () => {
-      const lease = undoneBy(['release', `${name}=${image}`, '--no-wait', ...options], context.env);
-      const problem = await released().catch(async (error: unknown) => {
-        await lease.undo();
-        throw error;
-      });
-      return (await lease.undo()) === 0
-        ? problem
-        : `the App still has the drill's image: holdfast release ${name}=${image}`;
+      // Somebody may have released another one since the verb began.
+      const image = imageOf(await readApp(client, ref), name);
+      if (image === undefined || image === missingImage(image))
+        throw new NothingToHarm(`${name} has no image that could be put back; release one first`);
+      const release = `${name}=${image}`;
+      return undoneAfter(
+        leaseBy(['drill', '--take-back', release, ...options], context.env),
+        () => released(image),
+        `the App may still have the drill's image: holdfast release ${release} ${options.join(' ')}`,
+      );
     },
     // The pod that never started has gone.
     isNoticed: (status) => instancesOf(status).every(({ state }) => state === 'ready'),
     found,
   };
+}
+
+/** What somebody else has released meanwhile stays. @param release `SERVICE=IMAGE`, as it was before the drill */
+export async function takeBadReleaseBack({ client, ref }: ClusterPlace, release: string): Promise<void> {
+  const [, name, image] = /^([^=]+)=(.+)$/.exec(release) ?? [];
+  if (name === undefined || image === undefined)
+    throw new UserError(`"${release}" is not of the form SERVICE=IMAGE`);
+  await changeApp(client, ref, replacing(name, missingImage(image), image));
+}
+
+/** Changes nothing unless the service has the image `from`. */
+function replacing(name: string, from: string, to: string): (object: AppObject) => AppChange | undefined {
+  return (object) =>
+    imageOf(object, name) === from ? { spec: withImages(object.spec, { [name]: to }) } : undefined;
+}
+
+function imageOf({ spec }: AppObject, name: string): string | undefined {
+  const image = valueAt(spec, 'services', name, 'image');
+  return typeof image === 'string' ? image : undefined;
 }
 
 /** In the same repository, so that no other registry is asked for it. */

@@ -20,13 +20,13 @@ import {
   instancesOf,
   NothingToHarm,
   restart,
-  scale,
   untilWritten,
   victimOf,
   type Drilled,
   type Harm,
 } from './drill-harm.ts';
-import { undoneBy } from './lease.ts';
+import { scale } from './drill-scale.ts';
+import { undoneAfter, undoneBy } from './lease.ts';
 
 export interface DrilledCluster {
   readonly client: KubeClient;
@@ -38,13 +38,15 @@ export interface DrilledCluster {
 /** Until nobody reaches a pod that was given no time; ms. */
 const GONE_WITHIN = 15_000;
 const PAUSE = 100;
+/** The exit code of SIGKILL: a fault may end the container, and with it its own command. */
+const ENDED_WITH_CONTAINER = 137;
 
 /** @throws NothingToHarm when the application has nothing of that kind */
 export async function clusterHarm(cluster: DrilledCluster, name: DrillName, drilled: Drilled): Promise<Harm> {
   if (harmsServers(name)) return databaseHarm(name, serverContainers(cluster, drilled), drilled);
   switch (name) {
     case 'kill-instance':
-      return killInstance(cluster, victimOf(drilled.status, isReady));
+      return killInstance(cluster, victimOf(drilled, isReady));
     case 'restart':
       return restart(drilled);
     case 'scale':
@@ -71,7 +73,12 @@ function isReady(instance: InstanceStatus): instance is InstanceStatus {
 function killInstance({ client, namespace, load }: DrilledCluster, { id, address }: InstanceStatus): Harm {
   return {
     act: async () => {
-      await client.remove(RESOURCE_TYPES.Pod, { namespace, name: id }, { gracePeriodSeconds: 0 });
+      const pod = { namespace, name: id };
+      if ((await client.get(RESOURCE_TYPES.Pod, pod)) === undefined)
+        return `${id} was gone before it could be killed`;
+      await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
+      // A worker listens to nobody.
+      if (address === '') return undefined;
       const limit = AbortSignal.timeout(GONE_WITHIN);
       while (!limit.aborted && !(await load.ask('isUnreachable', address))) await sleep(PAUSE);
       return undefined;
@@ -88,8 +95,9 @@ function serverContainers({ client, namespace }: DrilledCluster, { interrupted }
   return {
     kill: ({ id }) => killContainer(client, containerOf(id), interrupted),
     suffer: async ({ id }, fault) => {
-      await client.exec({ ...containerOf(id), command: fault('container') });
-      return undefined;
+      const code = await client.exec({ ...containerOf(id), command: fault('container') });
+      if (code === 0 || code === ENDED_WITH_CONTAINER) return undefined;
+      return `the processes of ${id} could not be reached: ${code === undefined ? 'no exit code' : `exit code ${code}`}`;
     },
   };
 }
@@ -112,16 +120,17 @@ async function drainNode(cluster: DrilledCluster, drilled: Drilled): Promise<Har
   const node = await drainedNode(place, load.node);
   if (node === undefined)
     throw new NothingToHarm('there are no two nodes that take pods, with instances on one of them');
+  const drained = async (): Promise<string | undefined> => {
+    await setSchedulable(client, node, false);
+    const limit = AbortSignal.any([drilled.interrupted, AbortSignal.timeout(drilled.patience)]);
+    return (await evictFrom(place, node, limit)) ?? (await whole(drilled)).problem;
+  };
   return {
-    act: async () => {
-      const lease = undoneBy(['drill', '--release-node', node, ...drilled.options], drilled.context.env);
-      await setSchedulable(client, node, false);
-      const limit = AbortSignal.any([drilled.interrupted, AbortSignal.timeout(drilled.patience)]);
-      const left = await evictFrom(place, node, limit);
-      const { problem } =
-        left.length > 0 ? { problem: `${left.join(', ')} did not leave ${node}` } : await whole(drilled);
-      const code = await lease.undo();
-      return problem ?? (code === 0 ? undefined : `${node} takes no pods yet: kubectl uncordon ${node}`);
-    },
+    act: () =>
+      undoneAfter(
+        undoneBy(['drill', '--release-node', node, ...drilled.options], drilled.context.env),
+        drained,
+        `${node} takes no pods yet: kubectl uncordon ${node}`,
+      ),
   };
 }

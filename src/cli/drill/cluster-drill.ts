@@ -1,10 +1,11 @@
 /** Drills an application on a cluster, with users who are played in a pod of it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Writes } from '../../drill/writes.ts';
+import { unlessInterrupted, type Writes } from '../../drill/writes.ts';
 import type { DrillLoad } from '../../drill/run-drill.ts';
 import type { PlayCalls } from '../../load/remote/play-calls.ts';
 import type { Ask } from '../../load/remote/remote-calls.ts';
 import { clusterControl } from '../cluster-control.ts';
+import { withNamedPlace } from '../cluster-place.ts';
 import { clusterHarm } from './cluster-drill-faults.ts';
 import { withClusterLoad } from '../load/cluster-load.ts';
 import { clusterPlayed, type TestOptions } from '../load/cluster-played.ts';
@@ -20,10 +21,12 @@ import type { VerbContext } from '../verb.ts';
 const ENOUGH_PAUSE = 1_000;
 
 export async function onCluster<Result>(
-  options: TestOptions & { readonly calm: number },
+  given: TestOptions & { readonly calm: number },
   context: VerbContext,
   work: (place: DrillPlace) => Promise<Result>,
 ): Promise<Result> {
+  // What is undone later has to reach this cluster, whichever is the current one by then.
+  const options = await withNamedPlace(given, context);
   const users = await clusterPlayed(options, context, HARM);
   const { client, object, app } = users;
   const control = await clusterControl(options, context);
@@ -37,21 +40,26 @@ export async function onCluster<Result>(
       interrupted: context.interrupted,
       patience: patienceFor(app),
       context,
+      app,
       load: loadOver(ask),
+      steps: scenario.steps.map(({ name }) => name),
       calm: options.calm,
       lease: () => leaseOf(options, context),
       ledger: () => ledgerOf(options, context),
       options: placeOptions(options),
       harmOf: (name, drilled) => clusterHarm(cluster, name, drilled),
       ...(app.database && {
-        database: { newWrites: () => writesOver(ask), killMigrator: () => ask('killMigrator') },
+        database: {
+          newWrites: () => writesOver(ask, context.hurried),
+          killMigrator: () => ask('killMigrator'),
+        },
       }),
     });
   });
 }
 
 /** By which another verb finds the application from the same folder. */
-function placeOptions({ app, context = '.', namespace }: TestOptions): string[] {
+function placeOptions({ app, context, namespace }: TestOptions): string[] {
   const given = { '--app': app, '--context': context, '--namespace': namespace };
   return Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
 }
@@ -87,19 +95,19 @@ async function untilOver(going: Readonly<Going>, ask: Ask<PlayCalls>): Promise<v
   }
 }
 
-function writesOver(ask: Ask<PlayCalls>): Writes {
+function writesOver(ask: Ask<PlayCalls>, hurried: AbortSignal): Writes {
   let count = 0;
   return {
     get count() {
       return count;
     },
-    start: () => ask('startWrites'),
-    next: async (signal) => !signal.aborted && ask('nextWrite'),
+    start: (signal) => unlessInterrupted(ask('startWrites'), signal),
+    next: (signal) => unlessInterrupted(ask('nextWrite'), signal),
     lost: async () => {
       const found = await ask('lostWrites');
       count = found.count;
       return found.lost;
     },
-    end: () => ask('endWrites'),
+    end: () => unlessInterrupted(ask('endWrites'), hurried),
   };
 }

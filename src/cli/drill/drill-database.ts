@@ -1,4 +1,5 @@
 /** What drills do to the database. A platform only says how the processes of a server are reached. */
+import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../app/words.ts';
 import type { Status } from '../../controller/status.ts';
 import type { DrillName } from '../../drill/drills.ts';
@@ -42,7 +43,13 @@ export async function databaseHarm(
     const { standby } = await lease();
     const copy = members.find(({ id }) => id === standby?.id);
     if (copy === undefined) throw new NothingToHarm('no server is the standby');
-    return { act: () => untilWritten([suffer(copy, withoutRoom)], drilled) };
+    return {
+      act: async () =>
+        (await untilWritten([suffer(copy, withoutRoom)], drilled)) ??
+        (isDeepStrictEqual((await lease()).standby, standby)
+          ? `${copy.id} is still the standby, so its disk was not full`
+          : undefined),
+    };
   }
   const victims = name === 'kill-servers' ? members : [primary];
   const killed = new Set<number | undefined>(victims.flatMap(({ pid }) => pid ?? []));

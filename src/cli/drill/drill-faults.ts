@@ -1,5 +1,4 @@
 /** What each drill does to the application that runs here. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { InstanceStatus } from '../../controller/status.ts';
 import type { DrillName } from '../../drill/drills.ts';
 import { standStill } from '../../drill/passing-faults.ts';
@@ -8,27 +7,23 @@ import {
   instancesOf,
   NothingToHarm,
   restart,
-  scale,
   untilWritten,
   victimOf,
   type Drilled,
   type Harm,
 } from './drill-harm.ts';
-import { holderOf, killAll, suffer, unreachable } from './drill-processes.ts';
-import { undoneBy } from './lease.ts';
+import { killAll, suffer, unreachable } from './drill-processes.ts';
+import { scale } from './drill-scale.ts';
+import { killController, type ControlledPlace } from './kill-controller.ts';
 
-/** How long there is no controller; ms. */
-const WITHOUT_CONTROLLER = 3_000;
-
-/** @param lock which only the application's controller has open. @throws NothingToHarm */
-export function machineHarm(lock: string, name: DrillName, drilled: Drilled): Harm | Promise<Harm> {
-  const { status } = drilled;
+/** @throws NothingToHarm */
+export function machineHarm(place: ControlledPlace, name: DrillName, drilled: Drilled): Harm | Promise<Harm> {
   if (harmsServers(name)) return databaseHarm(name, PROCESSES, drilled);
   switch (name) {
     case 'kill-instance':
-      return killInstance(victimOf(status, isVictim));
+      return killInstance(victimOf(drilled, isVictim));
     case 'freeze-instance': {
-      const { pid } = victimOf(status, isVictim);
+      const { pid } = victimOf(drilled, isVictim);
       return { act: () => suffer(pid, standStill) };
     }
     case 'restart':
@@ -36,7 +31,7 @@ export function machineHarm(lock: string, name: DrillName, drilled: Drilled): Ha
     case 'scale':
       return scale(drilled);
     case 'kill-controller':
-      return killController(lock, drilled);
+      return killController(place, drilled);
     case 'kill-migrator':
       return migratorHarm(drilled);
     case 'kill-ledger':
@@ -53,7 +48,8 @@ function killInstance({ id, pid, address, incarnation }: Victim): Harm {
   return {
     act: async () => {
       killAll(pid);
-      await unreachable(address);
+      // A worker listens to nobody.
+      if (address !== '') await unreachable(address);
       return undefined;
     },
     isNoticed: (status) =>
@@ -63,23 +59,6 @@ function killInstance({ id, pid, address, incarnation }: Victim): Harm {
 
 function isVictim(instance: InstanceStatus): instance is Victim {
   return instance.state === 'ready' && instance.pid !== null;
-}
-
-function killController(lock: string, { options, context }: Drilled): Harm {
-  const controller = holderOf(lock);
-  if (controller?.command.includes('controller') !== true)
-    throw new NothingToHarm(
-      'its controller runs in a terminal: end it there, and start it with holdfast up --detach',
-    );
-  return {
-    act: async () => {
-      // With what the file takes from the shell of that one.
-      const lease = undoneBy(['up', '--detach', ...options], controller.env);
-      process.kill(controller.pid, 'SIGKILL');
-      await sleep(WITHOUT_CONTROLLER, undefined, { signal: context.interrupted }).catch(() => undefined);
-      return (await lease.undo()) === 0 ? undefined : 'no other controller could be started: holdfast up';
-    },
-  };
 }
 
 const PROCESSES: ServerProcesses = {

@@ -1,7 +1,7 @@
 /** What a drill does to an application, wherever that runs, and what is the same on each platform. */
 import { UserError } from '../../app/failure.ts';
-import type { ApplicationControl } from '../../controller/control.ts';
-import type { InstanceStatus, ServiceStatus, Status } from '../../controller/status.ts';
+import type { App } from '../../app/model.ts';
+import type { InstanceStatus, Status } from '../../controller/status.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { DrillName } from '../../drill/drills.ts';
 import type { KilledMigrator } from '../../drill/killed-migrator.ts';
@@ -9,14 +9,16 @@ import type { Writes } from '../../drill/writes.ts';
 import type { Shown } from '../../drill/report.ts';
 import type { DrillLoad } from '../../drill/run-drill.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
-import { whole, type Watched } from './drill-application.ts';
-import { undoneBy } from './lease.ts';
+import type { Watched } from './drill-application.ts';
 import type { VerbContext } from '../verb.ts';
 
 /** An application that is drilled. */
 export interface DrillPlace extends Watched {
   readonly context: VerbContext;
+  readonly app: App;
   readonly load: DrillLoad;
+  /** The names of the steps that its users take. */
+  readonly steps: readonly string[];
   /** How long the load goes on before anything happens, and after everything is ready again; ms. */
   readonly calm: number;
   /** The options by which another verb finds the application. */
@@ -49,22 +51,31 @@ export interface Harm {
   readonly isNoticed?: (status: Status) => boolean;
   /** What it has seen itself, once it has acted. */
   readonly found?: Pick<Shown, 'moved' | 'lost'>;
+  /** What is not as it is promised, by the status when all is ready again. */
+  readonly wrongAtRest?: (status: Status) => readonly string[];
 }
 
 /** The application has nothing of that kind. */
 export class NothingToHarm extends UserError {}
 
-/** Where the most would be lost: the one with the most sessions. @param isVictim whether it can be harmed */
+/**
+ * Where the most would be lost: the one with the most sessions of all. Among equals one that users reach. Pure.
+ * @param isVictim whether it can be harmed
+ */
 export function victimOf<Victim extends InstanceStatus>(
-  { services }: Status,
+  { status, app }: { readonly status: Pick<Status, 'services'>; readonly app: Pick<App, 'routes'> },
   isVictim: (instance: InstanceStatus) => instance is Victim,
 ): Victim {
-  const candidates = services
-    .toSorted((a, b) => Number(b.stateful) - Number(a.stateful) || b.ready - a.ready)
-    .map(({ instances }) =>
-      instances.filter(isVictim).toSorted((a, b) => (b.sessions ?? 0) - (a.sessions ?? 0)),
-    );
-  const victim = candidates.flat()[0];
+  const candidates = status.services.flatMap(({ name, stateful, ready, instances }) => {
+    const isRouted = app.routes.some(({ service }) => service === name);
+    return instances.filter(isVictim).map((instance) => {
+      const { sessions = 0, address } = instance;
+      return { instance, ranks: [sessions, isRouted, stateful, address !== '', ready].map(Number) };
+    });
+  });
+  const victim = candidates.toSorted(
+    (a, b) => b.ranks.map((rank, at) => rank - (a.ranks[at] ?? 0)).find((more) => more !== 0) ?? 0,
+  )[0]?.instance;
   if (victim === undefined) throw new NothingToHarm('the application has no instance that is ready');
   return victim;
 }
@@ -82,44 +93,6 @@ export function restart({ status, control }: Drilled): Harm {
     },
     isNoticed: (now) => instancesOf(now).every(({ incarnation }) => !before.has(incarnation)),
   };
-}
-
-export function scale(drilled: Drilled): Harm {
-  const { status, control, options, context } = drilled;
-  return {
-    act: async () => {
-      const changed = await scaled(status.services, control);
-      if (changed === undefined)
-        throw new NothingToHarm(
-          'no service may have another number of instances; see "instances" in the file',
-        );
-      const { name, wanted } = changed;
-      const lease = undoneBy(['scale', `${name}=${wanted}`, ...options], context.env);
-      const { problem } = await whole(drilled);
-      const code = await lease.undo();
-      // On a cluster a status is ready only once the number is the one that was asked for here last.
-      await control.scale({ [name]: wanted });
-      return problem ?? (code === 0 ? undefined : `${name} can't be scaled back to ${wanted}`);
-    },
-  };
-}
-
-/** One more, or one less where there may not be more. @returns the service as it was; undefined when none may change */
-async function scaled(
-  services: readonly ServiceStatus[],
-  control: ApplicationControl,
-): Promise<ServiceStatus | undefined> {
-  const inTurn = services.toSorted((a, b) => Number(b.stateful) - Number(a.stateful));
-  const ways = [1, -1].flatMap((change) => inTurn.map((service) => ({ service, change })));
-  for (const { service, change } of ways)
-    try {
-      await control.scale({ [service.name]: service.wanted + change });
-      return service;
-    } catch (error) {
-      // Outside of what the file allows.
-      if (!(error instanceof UserError)) throw error;
-    }
-  return undefined;
 }
 
 /** Resolves when the faults are done and writes go on again, or with what went wrong. */

@@ -1,7 +1,7 @@
 /** What drills do to processes of this machine. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { socketHost } from '../../app/host-and-port.ts';
@@ -61,7 +61,9 @@ export interface StartedProcess {
 
 /** The process that has a file open, such as a lock. */
 export function holderOf(file: string): StartedProcess | undefined {
-  const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && hasOpen(name, file));
+  // The kernel names it without links.
+  const real = realpathSync(file);
+  const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && hasOpen(name, real));
   if (pid === undefined) return undefined;
   const entries = textsIn(`/proc/${pid}/environ`).map((entry): [string, string] => {
     const at = entry.indexOf('=');

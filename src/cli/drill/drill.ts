@@ -1,9 +1,9 @@
 /** `drill`: shows on a running application, with users at work, that nothing is lost when something dies. */
-import { UserError } from '../../app/failure.ts';
+import { messageOf, UserError } from '../../app/failure.ts';
 import { loadApp } from '../../app/load.ts';
 import { drillsOn, type Drill } from '../../drill/drills.ts';
 import { NumberedWrites } from '../../drill/numbered-writes.ts';
-import { hasPassed, jsonReport, textReport } from '../../drill/report.ts';
+import { hasPassed, jsonReport, textReport, type Shown } from '../../drill/report.ts';
 import type { TestOptions } from '../load/cluster-played.ts';
 import { leaseOf } from '../database/database.ts';
 import { patienceFor } from './drill-application.ts';
@@ -12,6 +12,7 @@ import { machineHarm } from './drill-faults.ts';
 import type { DrillPlace } from './drill-harm.ts';
 import { forDrills, HARM } from './drill-scenario.ts';
 import { inTurn, type DrillsResult } from './drills-in-turn.ts';
+import { oneDrill } from './one-drill.ts';
 import { durationOf } from '../duration-option.ts';
 import { ledgerOf } from '../ledger/ledger-place.ts';
 import { EXIT_FAILED, print, printJson } from '../output.ts';
@@ -24,6 +25,8 @@ import type { VerbContext } from '../verb.ts';
 export interface DrillOptions extends ScenarioOptions {
   /** Lets a node take pods again, for a drill that has been killed. */
   readonly releaseNode?: string;
+  /** `SERVICE=IMAGE`: puts the image back in place of that of `bad-release`. */
+  readonly takeBack?: string;
   /** Only says which drills there are. */
   readonly list?: boolean;
   /** How long the load goes on before anything happens, and after everything is ready again, such as `5s`. */
@@ -42,20 +45,49 @@ export async function drill(
 ): Promise<number> {
   const isHere = options.context === undefined;
   if (options.releaseNode !== undefined) return releaseNode(options.releaseNode, options, context);
+  if (options.takeBack !== undefined) return takeBack(options.takeBack, options, context);
   const all = drillsOn(isHere ? 'machine' : 'cluster');
   if (options.list === true) return list(all, options, context);
   const drills = drillsOf(all, name);
   const calm = durationOf('--calm', options.calm);
-  const work = (place: DrillPlace): Promise<DrillsResult> =>
-    inTurn(drills, place, (shown) => {
-      if (options.json !== true) print(context, `${textReport(shown)}\n`);
-    });
-  const { onCluster } = await import('./cluster-drill.ts');
-  const result = await (isHere ? here : onCluster)({ ...options, calm }, context, work);
+  const result = await carriedOut(drills, { ...options, calm }, context);
   const passed = result.shown.every(hasPassed);
   if (options.json === true)
     printJson(context, { passed, drills: result.shown.map(jsonReport), skipped: result.skipped });
   return passed ? 0 : EXIT_FAILED;
+}
+
+async function carriedOut(
+  drills: readonly Drill[],
+  options: TestOptions & { readonly calm: number },
+  context: VerbContext,
+): Promise<DrillsResult> {
+  const tell = (text: string): void => print(context, text, 'stderr');
+  let result: DrillsResult | undefined;
+  const work = async (place: DrillPlace): Promise<DrillsResult> => {
+    const carryOut = async (drill: Drill): Promise<Shown> => {
+      const shown = await oneDrill(drill, place);
+      if (options.json !== true) print(context, `${textReport(shown)}\n`);
+      return shown;
+    };
+    return (result = await inTurn(drills, carryOut, tell));
+  };
+  const { onCluster } = await import('./cluster-drill.ts');
+  return (options.context === undefined ? here : onCluster)(options, context, work).catch(
+    (error: unknown) => {
+      // The users can't be taken out of a database that has not come back. The report of that is not to be lost.
+      if (result === undefined || result.shown.every(hasPassed)) throw error;
+      tell(messageOf(error));
+      return result;
+    },
+  );
+}
+
+async function takeBack(release: string, options: DrillOptions, context: VerbContext): Promise<number> {
+  const { clusterPlaceOf } = await import('../cluster-place.ts');
+  const { takeBadReleaseBack } = await import('./bad-release.ts');
+  await takeBadReleaseBack(await clusterPlaceOf(options, context), release);
+  return 0;
 }
 
 async function releaseNode(node: string, options: DrillOptions, context: VerbContext): Promise<number> {
@@ -83,12 +115,14 @@ async function here<Result>(
       interrupted: context.interrupted,
       patience: patienceFor(app),
       context,
+      app,
       load,
+      steps: scenario.steps.map(({ name }) => name),
       calm: options.calm,
       lease: () => leaseOf(options, context),
       ledger: () => ledgerOf({ ...options, app: file }, context),
       options: ['--app', file],
-      harmOf: (name, drilled) => machineHarm(state.lock, name, drilled),
+      harmOf: (name, drilled) => machineHarm({ file, folder, state, control }, name, drilled),
       ...(database && {
         database: {
           newWrites: () => new NumberedWrites(database.watcher),

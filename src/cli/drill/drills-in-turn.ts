@@ -1,33 +1,37 @@
 /** Carries drills out, one after the other. */
 import type { Drill } from '../../drill/drills.ts';
 import type { Shown } from '../../drill/report.ts';
-import { NothingToHarm, type DrillPlace } from './drill-harm.ts';
-import { oneDrill } from './one-drill.ts';
-import { print } from '../output.ts';
+import { NothingToHarm } from './drill-harm.ts';
 
 export interface DrillsResult {
   readonly shown: readonly Shown[];
   readonly skipped: readonly { readonly name: string; readonly reason: string }[];
 }
 
-/** @param tell is called after each. */
+/**
+ * @param carryOut throws NothingToHarm when the application has nothing for the drill
+ * @param tell is called for each that is left out
+ */
 export async function inTurn(
   drills: readonly Drill[],
-  place: DrillPlace,
-  tell: (shown: Shown) => void,
+  carryOut: (drill: Drill) => Promise<Shown>,
+  tell: (text: string) => void,
 ): Promise<DrillsResult> {
   const [shown, skipped] = [[] as Shown[], [] as DrillsResult['skipped'][number][]];
-  for (const drill of drills)
+  const skip = ({ name }: Drill, reason: string): void => {
+    skipped.push({ name, reason });
+    tell(`  ${name} is left out: ${reason}`);
+  };
+  for (const drill of drills) {
+    // Of an application that is not whole nothing more can be said.
+    const broken = shown.find(({ outcome }) => outcome.notBack !== undefined);
     try {
-      const one = await oneDrill(drill, place);
-      tell(one);
-      shown.push(one);
-      // Of an application that is not whole nothing more can be said.
-      if (one.outcome.notBack !== undefined) break;
+      if (broken === undefined) shown.push(await carryOut(drill));
+      else skip(drill, `the application may not be whole after ${broken.drill.name}`);
     } catch (error) {
       if (!(error instanceof NothingToHarm) || drills.length === 1) throw error;
-      skipped.push({ name: drill.name, reason: error.message });
-      print(place.context, `  ${drill.name} is left out: ${error.message}`, 'stderr');
+      skip(drill, error.message);
     }
+  }
   return { shown, skipped };
 }

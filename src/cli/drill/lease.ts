@@ -7,6 +7,8 @@ import { ownProgram } from '../../platform/own-program.ts';
 export interface Lease {
   /** Undoes it now. @returns the exit code of the verb */
   undo(): Promise<number | null>;
+  /** Nothing was done, so nothing is undone. */
+  drop(): void;
 }
 
 /**
@@ -27,5 +29,24 @@ export function undoneBy(verb: readonly string[], env: Readonly<Record<string, s
       child.stdin.end();
       return (await ended)[0];
     },
+    drop: () => void child.kill('SIGKILL'),
   };
+}
+
+/**
+ * Undoes it after `work`, however that ends.
+ * @param notUndone what is told when the verb fails
+ * @returns what went wrong
+ */
+export async function undoneAfter(
+  lease: Lease,
+  work: () => Promise<string | undefined>,
+  notUndone: string,
+): Promise<string | undefined> {
+  const problem = await work().catch(async (error: unknown) => {
+    await lease.undo();
+    throw error;
+  });
+  if ((await lease.undo()) === 0) return problem;
+  return problem === undefined ? notUndone : `${problem}; ${notUndone}`;
 }

@@ -1,11 +1,12 @@
 /** Carries one drill out on an application. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
-import { OperationError } from '../../app/failure.ts';
+import { messageOf, OperationError } from '../../app/failure.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
-import { counted } from '../../app/words.ts';
 import type { Status } from '../../controller/status.ts';
+import { DRILL_SCHEMA } from '../../database/accounts.ts';
 import { outlook } from '../../database/replication/outlook.ts';
+import { checkedWrites } from '../../drill/checked-writes.ts';
 import type { Drill } from '../../drill/drills.ts';
 import { LedgerWrites } from '../../drill/ledger-writes.ts';
 import type { Shown } from '../../drill/report.ts';
@@ -46,10 +47,17 @@ async function withWrites(drill: Drill, place: DrillPlace): Promise<Shown> {
   const drilled: Drilled = { ...place, status, ...defined({ writes }) };
   const harm = await place.harmOf(drill.name, drilled);
   try {
-    await writes?.start();
+    await writes?.start(place.interrupted);
     return await carriedOut(drill, harm, drilled);
   } finally {
-    await writes?.end();
+    // What the drill has found counts more.
+    await writes?.end(place.interrupted).catch((error: unknown) => {
+      print(
+        place.context,
+        `  the schema ${DRILL_SCHEMA} is left to the next drill: ${messageOf(error)}`,
+        'stderr',
+      );
+    });
   }
 }
 
@@ -81,13 +89,14 @@ async function untilSafe({ database }: Status, { lease, interrupted }: DrillPlac
 }
 
 async function carriedOut(drill: Drill, harm: Harm, place: Drilled): Promise<Shown> {
-  const { context, load, calm, writes, status: before } = place;
+  const { context, load, steps, calm, writes, status: before } = place;
   let after = before;
   const outcome = await runDrill({
     drill,
     load,
     calm,
     users: USERS,
+    steps,
     harm: harm.act,
     recovery: async () => {
       const { status, problem } = await whole(place, harm.isNoticed);
@@ -99,12 +108,8 @@ async function carriedOut(drill: Drill, harm: Harm, place: Drilled): Promise<Sho
   });
   const { found = { moved: [], lost: [] } } = harm;
   const moved = [...whatMoved(before, after), ...found.moved];
-  const lost = [...whatWasLost(before, after), ...found.lost, ...(await lostWrites(drill, writes))];
-  return { drill, outcome, moved, lost, ...defined({ writes: writes?.count }) };
-}
-
-async function lostWrites({ writesTo }: Drill, writes: Writes | undefined): Promise<readonly string[]> {
-  const lost = (await writes?.lost()) ?? [];
-  if (writes === undefined || lost.length === 0) return [];
-  return [`${lost.length} of ${counted(writes.count, 'write')} that the ${writesTo} had acknowledged`];
+  const written = await checkedWrites(drill, writes, place.interrupted);
+  const lost = [...whatWasLost(before, after), ...found.lost, ...written.lost];
+  const atRest = outcome.notBack === undefined ? harm.wrongAtRest?.(after) : undefined;
+  return { ...written, drill, outcome, moved, lost, wrong: [...written.wrong, ...(atRest ?? [])] };
 }

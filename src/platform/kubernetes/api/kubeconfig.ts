@@ -29,8 +29,23 @@ export interface KubeconfigOptions {
 /** A file with a token is read again after this; ms. */
 const TOKEN_FILE_KEPT = 60_000;
 
-/** @throws UserError that says which file, context or entry is missing, wrong or not supported */
-export async function kubeconfigConnection({ env, context }: KubeconfigOptions): Promise<KubeConnection> {
+/** The name and the namespace of the context that is meant now. @throws UserError */
+export async function kubeconfigContext({
+  env,
+  context,
+}: KubeconfigOptions): Promise<{ name: string; namespace: string }> {
+  const { name, entry } = await readContext({ env, context });
+  return { name, namespace: namespaceOf(entry) };
+}
+
+function namespaceOf({ namespace }: ContextEntry): string {
+  return given(namespace) ?? 'default';
+}
+
+async function readContext({
+  env,
+  context,
+}: KubeconfigOptions): Promise<{ config: Kubeconfig; name: string; entry: ContextEntry }> {
   const paths = kubeconfigPaths(env);
   const files = await readFiles(paths);
   if (files.length === 0) {
@@ -39,7 +54,12 @@ export async function kubeconfigConnection({ env, context }: KubeconfigOptions):
     );
   }
   const config = mergeKubeconfigs(files);
-  const { name, entry } = chooseContext(config, context, paths.join(delimiter));
+  return { config, ...chooseContext(config, context, paths.join(delimiter)) };
+}
+
+/** @throws UserError that says which file, context or entry is missing, wrong or not supported */
+export async function kubeconfigConnection({ env, context }: KubeconfigOptions): Promise<KubeConnection> {
+  const { config, name, entry } = await readContext({ env, context });
   const cluster = config.clusters.get(entry.cluster);
   if (cluster === undefined) throw missing('cluster', entry.cluster, name);
   const user = given(entry.user) === undefined ? {} : config.users.get(entry.user ?? '');
@@ -48,7 +68,7 @@ export async function kubeconfigConnection({ env, context }: KubeconfigOptions):
   const reached = await howToReach(cluster, name, env);
   return {
     ...reached,
-    namespace: given(entry.namespace) ?? 'default',
+    namespace: namespaceOf(entry),
     credentials: await userCredentials(user, env, execCluster(cluster, reached)),
   };
 }

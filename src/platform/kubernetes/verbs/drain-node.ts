@@ -58,17 +58,19 @@ export async function setSchedulable(
   );
 }
 
-/** @returns the pods that have not left when `signal` is aborted */
+/** @returns what went wrong: no pod was there, or some have not left when `signal` is aborted */
 export async function evictFrom(
   { client, app, namespace }: DrainPlace,
   node: string,
   signal: AbortSignal,
-): Promise<readonly string[]> {
-  for (;;) {
+): Promise<string | undefined> {
+  for (let looks = 1; ; looks += 1) {
     const left = (await podsOf(client, app, namespace)).filter(
       (pod) => pod.spec.nodeName === node && leavesWithNode(pod, app),
     );
-    if (left.length === 0 || signal.aborted) return left.map(({ metadata }) => metadata.name);
+    if (left.length === 0) return looks === 1 ? `no pod was on ${node} any more` : undefined;
+    if (signal.aborted)
+      return `${left.map(({ metadata }) => metadata.name).join(', ')} did not leave ${node}`;
     for (const { metadata } of left)
       if (metadata.deletionTimestamp === undefined) await client.evict({ namespace, name: metadata.name });
     await sleep(PAUSE, undefined, { signal }).catch(() => undefined);

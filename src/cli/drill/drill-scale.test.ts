@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { UserError } from '../../app/failure.ts';
+import type { Drilled } from './drill-harm.ts';
+import { scale } from './drill-scale.ts';
+
+/** Drills a service that has its most instances. @param follows whether it gets the number that is asked for */
+async function drilled(follows: boolean): Promise<{ done: string[]; problem: string | undefined }> {
+  const done: string[] = [];
+  const web = { name: 'web', wanted: 3, ready: 3, instances: [] };
+  const status = { state: 'ready', services: [web], database: {} };
+  const control = {
+    status: () => Promise.resolve(follows ? { ...status, services: [{ ...web, ready: 2 }] } : status),
+    scale: ({ web: count }: { web: number }) => {
+      done.push(`scale ${count}`);
+      return count > 3 ? Promise.reject(new UserError('too many')) : Promise.resolve();
+    },
+  };
+  const rest = { app: { services: [] }, options: [], context: {}, patience: 60_000 };
+  const place = { ...rest, status, control, interrupted: new AbortController().signal };
+  const problem = await scale(place as unknown as Drilled, (verb) => {
+    done.push(`lease ${verb[1]}`);
+    return {
+      undo: () => {
+        done.push('undo');
+        return Promise.resolve(0);
+      },
+      drop: () => void done.push('drop'),
+    };
+  }).act();
+  return { done, problem };
+}
+
+test('the way back is there before a number changes, and goes when the number is refused', async () => {
+  assert.deepEqual(await drilled(true), {
+    done: ['lease web=3', 'scale 4', 'drop', 'lease web=3', 'scale 2', 'undo', 'scale 3'],
+    problem: undefined,
+  });
+});
+
+test('the drill fails when the number of instances has stayed the same', async () => {
+  assert.equal((await drilled(false)).problem, 'web did not get 2 instances');
+});

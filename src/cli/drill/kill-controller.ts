@@ -1,0 +1,66 @@
+/**
+ * Kills the controller of this machine, and starts another one with the shell that it was started with. That is an `up`, which must
+ * change nothing: what later calls of `up` took from their shells is known to the running controller alone.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf, UserError } from '../../app/failure.ts';
+import { loadApp } from '../../app/load.ts';
+import type { MachineControl } from '../../controller/control.ts';
+import { fileSettings } from '../../platform/machine/settings-file.ts';
+import type { StateFolder } from '../../platform/machine/state-folder.ts';
+import { shellValues } from '../shell-values.ts';
+import { NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
+import { holderOf, type StartedProcess } from './drill-processes.ts';
+import { undoneBy } from './lease.ts';
+import { changeByPlan, changeByStart } from './restart-change.ts';
+
+/** How long there is no controller; ms. */
+const WITHOUT_CONTROLLER = 3_000;
+
+export interface ControlledPlace {
+  readonly file: string;
+  readonly folder: string;
+  readonly state: StateFolder;
+  readonly control: MachineControl;
+}
+
+/** @throws NothingToHarm */
+export async function killController(place: ControlledPlace, { options, context }: Drilled): Promise<Harm> {
+  await replaceable(place);
+  return {
+    act: async () => {
+      // Again, since the users have been at work for a while.
+      const controller = await replaceable(place);
+      const lease = undoneBy(['up', '--detach', ...options], controller.env);
+      process.kill(controller.pid, 'SIGKILL');
+      await sleep(WITHOUT_CONTROLLER, undefined, { signal: context.interrupted }).catch(() => undefined);
+      return (await lease.undo()) === 0 ? undefined : 'no other controller could be started: holdfast up';
+    },
+  };
+}
+
+/** The controller, if another one would go on where it is. @throws NothingToHarm */
+async function replaceable(place: ControlledPlace): Promise<StartedProcess> {
+  const controller = holderOf(place.state.lock);
+  if (controller?.command.includes('controller') !== true)
+    throw new NothingToHarm(
+      'its controller runs in a terminal: end it there, and start it with holdfast up --detach',
+    );
+  const change = await changeBy(controller.env, place).catch((error: unknown) => {
+    if (error instanceof UserError) return `no other controller could be started: ${messageOf(error)}`;
+    throw error;
+  });
+  if (change !== undefined) throw new NothingToHarm(change);
+  return controller;
+}
+
+async function changeBy(
+  shell: StartedProcess['env'],
+  { file, folder, state, control }: ControlledPlace,
+): Promise<string | undefined> {
+  const { app } = await loadApp(file, folder);
+  const { inForce } = await fileSettings(state).load();
+  return (
+    changeByStart({ app, inForce, shell }) ?? changeByPlan(await control.preview(shellValues({ app, shell })))
+  );
+}

@@ -1,0 +1,20 @@
+/** Whether owner tables are as even as `steady` promises: at rest no instance has two slots more than another. Pure. */
+import type { App } from '../../app/model.ts';
+import type { Status } from '../../controller/status.ts';
+import { SLOTS } from '../../protocol/slot.ts';
+
+/** @param status with everything ready. @returns a sentence for each table that is not */
+export function unevenTables(app: Pick<App, 'services'>, { services }: Pick<Status, 'services'>): string[] {
+  return services.flatMap(({ name, instances }) => {
+    const isSteady = app.services.some((one) => one.name === name && one.stateful?.table === 'steady');
+    // Who warms up is meant to have less.
+    if (!isSteady || instances.some(({ warm }) => warm !== undefined)) return [];
+    const slots = instances.flatMap(({ state, share }) =>
+      state === 'ready' && share !== undefined ? [Math.round(share * SLOTS)] : [],
+    );
+    const [least, most] = [Math.min(...slots), Math.max(...slots)];
+    return most - least > 1
+      ? [`the owner table of ${name} is uneven: its ${slots.length} instances have ${least} to ${most} slots`]
+      : [];
+  });
+}
