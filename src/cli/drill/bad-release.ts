@@ -9,7 +9,7 @@ import { changeApp, readApp, type AppChange } from '../../platform/kubernetes/ve
 import { appCondition, readinessOf } from '../../platform/kubernetes/verbs/readiness.ts';
 import { withImages } from '../../platform/kubernetes/verbs/releases.ts';
 import type { ClusterPlace } from '../cluster-place.ts';
-import { instancesOf, NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
+import { allAreReady, NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
 import { undoneAfter, undoneBy } from './lease.ts';
 
 const TAG = 'holdfast-drill-does-not-exist';
@@ -55,7 +55,7 @@ export function badRelease({ client, app, namespace }: Place, drilled: Drilled, 
       );
     },
     // The pod that never started has gone.
-    isNoticed: (status) => instancesOf(status).every(({ state }) => state === 'ready'),
+    isNoticed: allAreReady,
     found,
   };
 }

@@ -84,6 +84,11 @@ export function instancesOf({ services }: Status): readonly InstanceStatus[] {
   return services.flatMap(({ instances }) => instances);
 }
 
+/** No instance starts or leaves. */
+export function allAreReady(status: Status): boolean {
+  return instancesOf(status).every(({ state }) => state === 'ready');
+}
+
 export function restart({ status, control }: Drilled): Harm {
   const before = new Set(instancesOf(status).map(({ incarnation }) => incarnation));
   return {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UserError } from '../../app/failure.ts';
+import type { Status } from '../../controller/status.ts';
 import type { Drilled } from './drill-harm.ts';
 import { scale } from './drill-scale.ts';
 
@@ -40,4 +41,14 @@ test('the way back is there before a number changes, and goes when the number is
 
 test('the drill fails when the number of instances has stayed the same', async () => {
   assert.equal((await drilled(false)).problem, 'web did not get 2 instances');
+});
+
+test('the drill goes on until the instance that was too many has gone', () => {
+  const { isNoticed = assert.fail() } = scale({} as Drilled);
+  const statusWith = (...states: string[]): Status =>
+    ({ services: [{ instances: states.map((state) => ({ state })) }] }) as unknown as Status;
+  assert.deepEqual(
+    [isNoticed(statusWith('ready', 'leaving')), isNoticed(statusWith('ready'))],
+    [false, true],
+  );
 });

@@ -3,7 +3,7 @@ import { UserError } from '../../app/failure.ts';
 import { counted } from '../../app/words.ts';
 import type { ServiceStatus, Status } from '../../controller/status.ts';
 import { whole } from './drill-application.ts';
-import { NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
+import { allAreReady, NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
 import { undoneAfter, undoneBy, type Lease } from './lease.ts';
 import { unevenTables } from './uneven-tables.ts';
 
@@ -26,6 +26,8 @@ export function scale(drilled: Drilled, leaseBy = undoneBy): Harm {
       await control.scale({ [name]: wanted });
       return problem;
     },
+    // A cluster is ready already while the pod that was too many still ends.
+    isNoticed: allAreReady,
     wrongAtRest: (status) => [...new Set([...uneven, ...unevenTables(app, status)])],
   };
 }
