@@ -1,6 +1,7 @@
 /** `capacity` and `drill` with `--context`: what they say, whom they refuse, and that nothing of them is left. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { valueAt } from '../../src/app/raw-value.ts';
 import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
@@ -20,6 +21,31 @@ const USERS = 300;
 const VERB_TIMEOUT = 400_000;
 /** A pod that nobody asks any more ends after 25 s, and its Job goes 30 s later; ms. */
 const GONE_WITHIN = 150_000;
+
+/** What each drill moves, as `kindsOf` tells it. */
+const MOVED = {
+  'kill-instance': /^has ended, is new$/,
+  restart: /^has ended, is new$/,
+  'kill-migrator': /^migrator was killed$/,
+  'kill-ledger': /^$/,
+  'kill-database': /^$/,
+  'kill-controller': /^$/,
+  // Kubernetes chooses the pod that goes.
+  scale: /^(has ended, is new)?$/,
+  'drain-node': /^has ended, is new$/,
+  'kill-primary': /^takes the writes$/,
+  'freeze-primary': /^takes the writes$/,
+  'fill-disk': /^$/,
+  'kill-servers': /^(takes the writes)?$/,
+} as const;
+
+/** Without names and figures, and without instances that only have another share of the users. */
+function kindsOf(moved: readonly string[]): string {
+  const kinds = moved
+    .filter((text) => !text.includes('runs on'))
+    .map((text) => /has ended|is new|migrator was killed|takes the writes/.exec(text)?.[0] ?? text);
+  return [...new Set(kinds)].toSorted().join(', ');
+}
 
 describe('capacity and drill on a cluster', () => {
   const resources = new AsyncDisposableStack();
@@ -71,22 +97,24 @@ describe('capacity and drill on a cluster', () => {
     await until('nothing is left', GONE_WITHIN, async () => (await added()) + (await jobs()) === 0);
   });
 
-  const losesNothing = (name: string): void =>
+  const losesNothing = (name: keyof typeof MOVED): void =>
     void it(`drill ${name} loses nothing`, async (t) => {
       const { code, stdout, stderr } = await run('drill', name, '--calm', '2s', '--json');
-      const { passed, drills } = JSON.parse(stdout) as {
-        readonly passed: boolean;
-        readonly drills: Drilled[];
-      };
-      const [{ lost, lostSessions, requests } = assert.fail(stdout + stderr)] = drills;
+      const { drills } = JSON.parse(stdout) as { readonly drills: Drilled[] };
+      const [drilled = assert.fail(stdout + stderr)] = drills;
+      const { lost, wrong, lostSessions, notBack, failed, moved, requests } = drilled;
+      const said = stdout.slice(0, 2_000) + stderr;
       // Answers that take too long are a failure, too, but on a busy machine they are the machine's.
-      assert.deepEqual([lost, lostSessions, code], [[], [], passed ? 0 : 1], stdout.slice(0, 2_000) + stderr);
-      assert.ok(requests > 100, stdout.slice(0, 300));
+      const notLate = failed.filter(({ what }) => !what.includes('no answer within'));
+      assert.deepEqual([lost, wrong, lostSessions, notLate, notBack], [[], [], [], [], undefined], said);
+      assert.equal(code, failed.length === 0 ? 0 : 1, said);
+      assert.match(kindsOf(moved), MOVED[name], said);
+      assert.ok(requests > 100, said);
       assert.equal(await jobs(), 0);
-      t.diagnostic(passed ? 'PASS' : `FAIL: ${JSON.stringify(drills).slice(0, 2_000)}`);
+      if (failed.length > 0) t.diagnostic(`${failed.length} answers were too late`);
     });
 
-  [
+  const ofOneServer = [
     'kill-instance',
     'restart',
     'kill-migrator',
@@ -95,7 +123,48 @@ describe('capacity and drill on a cluster', () => {
     'kill-controller',
     'scale',
     'drain-node',
-  ].forEach(losesNothing);
+  ] as const;
+  ofOneServer.forEach(losesNothing);
+
+  const closedNodes = async (): Promise<number> => {
+    const { items } = await holdfast.client.list(RESOURCE_TYPES.Node);
+    return items.filter((node) => valueAt(node, 'spec', 'unschedulable') === true).length;
+  };
+
+  it('a drain-node that is killed leaves no node closed, also when another context is the current one by then', async () => {
+    // Of several files the first that names a current context counts.
+    const kubeconfig = [join(folder.path, 'current-context'), holdfast.cluster.kubeconfig].join(delimiter);
+    await using own = await shopFolder({ ...holdfast.cluster, kubeconfig });
+    const args = ['drill', 'drain-node', '--calm', '1s', '--scenario', join(folder.path, 'capacity.yaml')];
+    const verb = own.start(onCluster(args), VERB_TIMEOUT);
+    await until('a node is closed', VERB_TIMEOUT, async () => (await closedNodes()) === 1);
+    await folder.write('current-context', 'current-context: another\n');
+    verb.signal('SIGKILL');
+    await verb.result;
+    await until('it takes pods again', GONE_WITHIN, async () => (await closedNodes()) === 0);
+    await app.ready();
+    await until('nothing is left', GONE_WITHIN, async () => (await added()) + (await jobs()) === 0);
+  });
+
+  /** Undefined while the database is away. */
+  const drillSchemas = (): Promise<number | undefined> =>
+    query(app, "SHOW DATABASES LIKE 'holdfast_drill'").then(
+      ({ length }) => length,
+      () => undefined,
+    );
+
+  it('a kill-database that is killed leaves no Job, and no schema', async () => {
+    const verb = folder.start(onCluster(['drill', 'kill-database', '--calm', '2s']), VERB_TIMEOUT);
+    await until('it writes', VERB_TIMEOUT, async () => (await drillSchemas()) === 1);
+    await until('the server is killed', VERB_TIMEOUT, () =>
+      Promise.resolve(verb.output().includes('kills the only database server')),
+    );
+    verb.signal('SIGKILL');
+    await verb.result;
+    await until('the Job is gone', GONE_WITHIN, async () => (await jobs()) === 0);
+    await app.ready();
+    assert.deepEqual([await drillSchemas(), await added()], [0, 0]);
+  });
 
   /** Of services with the same `health.start` the drill takes the first by name. */
   const releasedImage = async (): Promise<unknown> => {
@@ -138,7 +207,7 @@ describe('capacity and drill on a cluster', () => {
       await app.apply(({ database }) => (database['topology'] = 'replication'));
       await app.quiet();
     });
-    ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers'].forEach(losesNothing);
+    (['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers'] as const).forEach(losesNothing);
   });
 
   it('both refuse an App that is not there to be tested', async () => {
