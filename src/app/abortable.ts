@@ -5,7 +5,7 @@ export async function abortable<T>(done: Promise<T>, signal: AbortSignal): Promi
   if (signal.aborted) giveUp();
   signal.addEventListener('abort', giveUp, { once: true });
   try {
-    return await Promise.race([done, promise]);
+    return await Promise.race([promise, done]);
   } finally {
     signal.removeEventListener('abort', giveUp);
   }

@@ -1,5 +1,6 @@
 /** What a drill writes itself, so that there is something that could be lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { abortable } from '../app/abortable.ts';
 import { UserError } from '../app/failure.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { parseConnectionUrl } from '../database/connection-url.ts';
@@ -35,15 +36,10 @@ export async function unlessInterrupted<Result>(
   work: Promise<Result>,
   signal?: AbortSignal,
 ): Promise<Result> {
-  const { promise: interrupted, reject } = Promise.withResolvers<never>();
-  const stop = (): void => reject(new Interrupted());
-  if (signal?.aborted === true) stop();
-  signal?.addEventListener('abort', stop);
-  try {
-    return await Promise.race([interrupted, work]);
-  } finally {
-    signal?.removeEventListener('abort', stop);
-  }
+  if (signal === undefined) return work;
+  return abortable(work, signal).catch((error: unknown) => {
+    throw error === signal.reason ? new Interrupted() : error;
+  });
 }
 
 /** A drill removes its schema. @throws UserError when that is the application's */

@@ -1,5 +1,6 @@
 /** Users who are played in a pod of the application's cluster, for a verb that runs elsewhere. */
 import { randomBytes } from 'node:crypto';
+import { abortable } from '../../app/abortable.ts';
 import type { App } from '../../app/model.ts';
 import { Interrupted } from '../../load/interrupted.ts';
 import { CALL_TOKEN } from '../../load/remote/calls-api.ts';
@@ -78,12 +79,7 @@ async function withPlay<Result>(
   } finally {
     interrupted.removeEventListener('abort', finish);
     finish();
-    await Promise.race([over.catch(() => undefined), aborted(hurried)]);
+    // Whoever is in a hurry does not wait until every user has said that she goes: the pod sees to it.
+    await abortable(over, hurried).catch(() => undefined);
   }
-}
-
-/** Whoever is in a hurry does not wait until every user has said that she goes: the pod sees to it. */
-async function aborted(signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
 }
