@@ -4,8 +4,9 @@
 export const PARTS = {
   app: { 'src/app/': {}, 'src/platform/': {}, 'src/migration/': {} },
   controller: {
-    'src/controller/': { RUNS: 5_000, CONTROLLER_FAULTS: 1_000_000 },
-    'test/simulation/': { STORIES: 500 },
+    'src/controller/': { RUNS: 5_000 },
+    'test/simulation/many-faults.': { CONTROLLER_FAULTS: 1_000_000 },
+    'test/simulation/processes/': { STORIES: 500 },
   },
   routing: {
     'src/routing/': { TABLE_HISTORIES: 200 },

@@ -7,15 +7,16 @@ import { once } from 'node:events';
 import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
-import type { SimulationOptions } from '../../test/simulation/simulation.ts';
-import { COMPUTES_ANEW, tell, told, type Stories, type Told } from '../../test/simulation/stories.ts';
-import { inSoak } from '../../test/support/soak.ts';
+import type { SimulationOptions } from './simulation.ts';
+import { COMPUTES_ANEW, told, type Stories, type Told } from './stories.ts';
+import { inSoak } from '../support/soak.ts';
 
-const FAULTS = Number(process.env['HOLDFAST_CONTROLLER_FAULTS'] ?? 600);
+const FAULTS = Number(process.env['HOLDFAST_CONTROLLER_FAULTS'] ?? 8_000);
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const THREADS = inSoak(availableParallelism(), 1);
-const THREAD = new URL('../../test/simulation/story-thread.ts', import.meta.url);
+const THREAD = new URL('story-thread.ts', import.meta.url);
 
+/** In the thread of a test the stories would take twice as long, since node:test follows every promise there. */
 async function inThread(stories: Stories, signal: AbortSignal): Promise<Told> {
   const thread = new Worker(THREAD, { workerData: stories, execArgv: [] });
   try {
@@ -29,7 +30,7 @@ async function inThread(stories: Stories, signal: AbortSignal): Promise<Told> {
 test(`${FAULTS} faults break no promise, and a release after them ends as if nothing had happened`, async (t) => {
   const shares = Array.from({ length: THREADS }, (_, at) => {
     const stories = { faults: FAULTS / THREADS, seed: FIRST_SEED + at, stride: THREADS };
-    return THREADS === 1 ? tell(stories) : inThread(stories, t.signal);
+    return inThread(stories, t.signal);
   });
   const all = await Promise.all(shares);
   const sum = (of: keyof Told): number => all.reduce((total, share) => total + share[of], 0);
