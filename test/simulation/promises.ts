@@ -38,6 +38,8 @@ export class Promises {
   readonly #secrets = new Map<string, Map<string, string>>();
   readonly #tables = new Map<string, string>();
   readonly #epochs = new Map<string, number>();
+  /** As far as the history is checked. */
+  readonly #deployments = new Map<string, Manifest>();
   /** Releases with which all services were ready at some moment. */
   readonly #ready = new Set<string>();
   /** Releases that were wanted while none was in force. Their pods are made at once, and wait for the migrations. */
@@ -62,7 +64,8 @@ export class Promises {
 
   /** To be called after whatever happens, and before time goes on. @throws AssertionError for a broken promise */
   check(): void {
-    for (const { kind, object } of this.#api.history.slice(this.#checked)) {
+    for (const { kind, name, object } of this.#api.history.slice(this.#checked)) {
+      if (kind === 'Deployment') this.#noteDeployment(name, object);
       if (object === undefined) continue;
       if (kind === 'App') this.#checkApp(object);
       if (kind === 'Secret') this.#checkSecret(object);
@@ -173,12 +176,19 @@ export class Promises {
     if (refused?.spec !== before?.spec) this.#isStillWanted = refused?.spec === wanted;
   }
 
+  /** A controller may see the moment between two changes of one tick. */
+  #noteDeployment(name: string, object: Manifest | undefined): void {
+    if (object === undefined) this.#deployments.delete(name);
+    else this.#deployments.set(name, object);
+    this.#noteReady();
+  }
+
   /** The first release may be ready before it is in force. */
   #noteReady(): void {
     const { inForce = this.#spec } = this.#memory;
-    const services = this.#api
-      .all('Deployment')
-      .filter(({ metadata }) => this.#names.isServiceOf(inForce, metadata.name));
+    const services = [...this.#deployments.values()].filter(({ metadata }) =>
+      this.#names.isServiceOf(inForce, metadata.name),
+    );
     const releases = new Set(services.map((object) => this.#names.releaseOf(imageOf(object))));
     const [release] = releases;
     if (release !== undefined && releases.size === 1 && services.every(isComplete)) this.#ready.add(release);
