@@ -30,6 +30,7 @@ migrations: { path: ./migrations }
 `;
 const ITEMS = `CREATE TABLE item (id BIGINT AUTO_INCREMENT PRIMARY KEY, amount INT NOT NULL);
 INSERT INTO item (amount) VALUES (1);
+CREATE PROCEDURE slowly() DO SLEEP(0.1);
 `;
 const SCENARIO = `target: { within: 150ms }
 users:
@@ -56,6 +57,7 @@ test('capacity', async (t) => {
     ...inSoak(
       [
         ['slow-statement', '/slow-statement', 200],
+        ['slow-statement', '/routine', 200],
         ['connections', '/transaction', 500],
         ['row-locks', '/row-locks', 100],
         ['unknown', '/unknown', 100],

@@ -6,6 +6,7 @@ import {
   type RowDataPacket,
 } from 'mysql2/promise';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { migratorUser } from '../accounts.ts';
 import { leaveDatabase } from '../leave-database.ts';
 import { databaseUse, type Connection, type DatabaseUse, type ServerCounters } from './database-use.ts';
 
@@ -24,6 +25,9 @@ const LOOK = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms AS time,
   LEFT JOIN information_schema.INNODB_TRX t ON t.trx_mysql_thread_id = p.id
   WHERE p.id <> CONNECTION_ID() AND p.command IN ('Sleep', 'Query', 'Execute', 'Prepare', 'Connect', 'Close stmt')
     AND p.user NOT IN ('system user', 'event_scheduler')`;
+
+/** While a connection is in a trigger or a routine it shows their definer, and migrations define them. */
+const OF_ACCOUNTS = " AND (p.user IN (?) OR (p.user = ? AND p.command <> 'Sleep'))";
 
 const COUNTERS = `SELECT variable_name AS name, variable_value AS value FROM information_schema.GLOBAL_STATUS
   WHERE variable_name IN
@@ -64,7 +68,8 @@ export class DatabaseWatch {
 
   async #look(end: AbortSignal): Promise<Connection[][]> {
     const looks: Connection[][] = [];
-    const [only, values] = this.#accounts === undefined ? ['', []] : [' AND p.user IN (?)', [this.#accounts]];
+    const [only, values] =
+      this.#accounts === undefined ? ['', []] : [OF_ACCOUNTS, [this.#accounts, migratorUser]];
     while (!end.aborted) {
       const rows = await this.#query<SeenConnection>(`${LOOK}${only}`, values);
       if (rows !== undefined)
