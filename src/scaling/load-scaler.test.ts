@@ -58,7 +58,19 @@ const steady = (load: number, looks: number): number[] => Array.from({ length: l
 
 test('more users than the instances are to have bring more at once', () => {
   const { counts } = play({ min: 2, max: 10, sessions: 100 }, steady(390, 4), 'sessions');
-  assert.deepEqual(counts, [2, 4, 4, 4]);
+  assert.deepEqual(counts, [4, 4, 4, 4]);
+});
+
+test('sessions that a new instance has taken over count from its first look', () => {
+  const scaled = {
+    service: service({ min: 1, max: 9, sessions: 100 }),
+    count: 2,
+    ids: ['a', 'b'],
+    isReleased: false,
+  };
+  const before = { at: 0, instances: new Map([['a', { sessions: 390 }]]) };
+  const now = { at: LOOK, instances: new Map(scaled.ids.map((id) => [id, { sessions: 195 }])) };
+  assert.equal(scaleByLoad({ sample: before, needs: {} }, now, [scaled]).changes['login']?.count, 4);
 });
 
 test('one look at most doubles the number', () => {

@@ -71,7 +71,7 @@ function look(
 ): Looked {
   const { before, now, needs } = known;
   const { name, instances } = service;
-  const advice = before && advise(service, { before, now, ids });
+  const advice = advise(service, { before, now, ids });
   const needed = within(advice?.count ?? count, {
     ...instances,
     max: Math.min(instances.max, count * MOST_GROWTH),

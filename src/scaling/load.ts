@@ -42,7 +42,7 @@ interface Measured {
 
 /** A service's instances, and the two looks at them between which the load is taken. */
 export interface Looks {
-  readonly before: LoadSample;
+  readonly before: LoadSample | undefined;
   readonly now: LoadSample;
   /** Incarnations. */
   readonly ids: readonly string[];
@@ -58,30 +58,28 @@ export function followsUsers({ instances: { sessions, requests } }: Service): bo
   return (sessions ?? requests) !== undefined;
 }
 
-/**
- * What the load asks for; undefined while there is nothing to go by. An instance that was not ready at both looks is left
- * out: to start takes a processor for itself.
- */
-export function advise({ instances }: Service, { before, now, ids }: Looks): Advice | undefined {
-  const pairs = ids.flatMap((id) => {
-    const [first, last] = [before.instances.get(id), now.instances.get(id)];
-    return first === undefined || last === undefined ? [] : [{ first, last }];
-  });
+/** What the load asks for; undefined while there is nothing to go by. */
+export function advise({ instances }: Service, looks: Looks): Advice | undefined {
   const { cpu, requests, sessions } = instances;
   const targets = defined({ cpu: cpu && (cpu / 100) * PROCESSOR, requests, sessions });
-  const seconds = (now.at - before.at) / 1000;
-  const measured = Object.entries(targets).flatMap(([name, each]): Measured[] => {
+  const advices = Object.entries(targets).flatMap(([name, each]) => {
     const limit = name as keyof InstanceLoad;
-    const amounts = pairs.flatMap(({ first, last }) => {
-      const [start, end] = [first[limit], last[limit]];
-      if (end === undefined) return [];
-      // A router that has begun anew counts from 0.
-      return limit === 'sessions' ? [end] : [Math.max(0, end - (start ?? 0)) / seconds];
-    });
-    return amounts.length === 0 ? [] : [{ limit, each, total: amounts.reduce((sum, one) => sum + one) }];
+    const amounts = looks.ids.flatMap((id) => amountOf(id, limit, looks) ?? []);
+    if (amounts.length === 0) return [];
+    const total = amounts.reduce((sum, one) => sum + one);
+    return [adviceOf({ limit, each, total }, amounts.length, looks.now.processors)];
   });
-  const advices = measured.map((one) => adviceOf(one, pairs.length, now.processors));
   return advices.toSorted((a, b) => b.count - a.count)[0];
+}
+
+/** Sessions are known from one look. A rate needs an instance that was ready at both: to start takes a processor for itself. */
+function amountOf(id: string, limit: keyof InstanceLoad, { before, now }: Looks): number | undefined {
+  const end = now.instances.get(id)?.[limit];
+  if (limit === 'sessions' || end === undefined) return end;
+  const first = before?.instances.get(id);
+  if (before === undefined || first === undefined) return undefined;
+  // A router that has begun anew counts from 0.
+  return Math.max(0, end - (first[limit] ?? 0)) / ((now.at - before.at) / 1000);
 }
 
 function adviceOf({ limit, total, each }: Measured, instances: number, processors = Infinity): Advice {
