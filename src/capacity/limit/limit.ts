@@ -121,6 +121,6 @@ function processorWords({
     name: `the processor time of ${place} (${count}${share})`,
     advice: isShared
       ? `Measure again when other programs leave ${place} alone.`
-      : `${node === undefined ? 'Use a machine' : 'Add nodes, or use some'} with more processors. ${most} uses most of them.`,
+      : `${node === undefined ? 'Use a machine' : 'Add nodes, or use some'} with more processors. The largest share goes to ${most}.`,
   };
 }

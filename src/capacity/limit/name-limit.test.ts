@@ -134,3 +134,9 @@ test('what was not seen is not said to have reserves', () => {
   const all = nameLimit([observed({ parts: quiet })], target);
   assert.match(limitWords(all).advice, /had reserves: the processors, the database, the load\./);
 });
+
+test('the instances of a service together may use more than the database', () => {
+  const parts = [part('shop-1', 0.6, 0.3), part('shop-2', 0.6, 0.3), part('database', 0.7, 0.3)];
+  const { advice } = limitWords(nameLimit([observed({ parts, busy: 2 })], target));
+  assert.match(advice, /largest share goes to shop\./);
+});

@@ -115,7 +115,7 @@ function ofMachine({ machine, stage }: Observed): Limit | undefined {
   return {
     kind: 'processors',
     processors: machine.processors,
-    most: mostUsing(machine)?.name ?? 'the application',
+    most: mostUsingInAll(machine) ?? 'the application',
     others: Math.max(0, machine.busy - own),
     ...defined({ node: machine.node }),
   };
@@ -149,6 +149,13 @@ function isDatabaseBusiest({ machine }: Observed): boolean {
 /** `database-2` on a machine, `shop-database-1` on a cluster. */
 function isDatabase({ name, service }: PartUse): boolean {
   return service === undefined && /(^|-)database(-\d+)?$/.test(name);
+}
+
+/** The instances of a service count together, and so do the servers of the database. */
+function mostUsingInAll({ parts }: MachineUse): string | undefined {
+  const groups = Map.groupBy(parts, (part) => part.service ?? (isDatabase(part) ? 'database' : part.name));
+  const used = (some: readonly PartUse[]): number => some.reduce((sum, { cpu }) => sum + cpu, 0);
+  return [...groups].toSorted(([, a], [, b]) => used(b) - used(a))[0]?.[0];
 }
 
 function mostUsing({ parts }: MachineUse): PartUse | undefined {

@@ -58,5 +58,8 @@ test('in the page the user’s text stays text', () => {
 });
 
 test('a number says no more than was measured', () => {
-  assert.deepEqual([7, 48, 94, 517, 4812, 123_456].map(rounded), [7, 48, 94, 520, 4800, 120_000]);
+  assert.deepEqual(
+    [7, 48, 94, 517, 4812, 10_553, 123_456].map(rounded),
+    [7, 48, 94, 520, 4800, 10_600, 123_000],
+  );
 });

@@ -15,9 +15,9 @@ export function inPercent(percent: number): string {
   return `${percent < 1 ? Number(percent.toPrecision(1)) : percent.toFixed(1)} %`;
 }
 
-/** With as many digits as the measurement can say: 4,812 is 4,800. */
+/** With as many digits as the measurement can say: 4,812 is 4,800, and 10,553 is 10,600. */
 export function rounded(users: number): number {
-  const unit = 10 ** Math.max(0, Math.floor(Math.log10(Math.max(1, users))) - 1);
+  const unit = 10 ** Math.max(0, Math.floor(Math.log10(Math.max(1, users / 2))) - 1);
   return Math.round(users / unit) * unit;
 }
 
