@@ -11,7 +11,7 @@ const SCENARIO = new URL('../../examples/community/capacity.yaml', import.meta.u
 /** A pod is started, and on a busy machine everything takes its time; ms. */
 const VERB_TIMEOUT = 400_000;
 
-test('a slow statement is named as the limit, without its values', async () => {
+test('a slow statement is named as the limit, without its values, and of several servers the primary is watched', async () => {
   await using holdfast = await startHoldfast();
   await using app = await Community.in(holdfast, 'capacity');
   await app.apply();
@@ -20,12 +20,26 @@ test('a slow statement is named as the limit, without its values', async () => {
   await folder.write('capacity.yaml', `target: { within: 500ms }\n${onlyPayments}`);
   await app.ready();
   await query(app, "CREATE TRIGGER slow BEFORE INSERT ON transfers FOR EACH ROW DO SLEEP(0.25), 'hunter'");
-  const place = ['--context', '.', '--namespace', app.namespace];
-  const args = ['capacity', '--for', '1m', '--users', '2000', '--json', ...place];
-  const { code, stdout, stderr } = await folder.run(args, VERB_TIMEOUT);
-  assert.equal(code, 0, stdout + stderr);
+  const measured = async (time: string): Promise<string> => {
+    const place = ['--context', '.', '--namespace', app.namespace];
+    const args = ['capacity', '--for', time, '--users', '2000', '--json', ...place];
+    const { code, stdout, stderr } = await folder.run(args, VERB_TIMEOUT);
+    assert.equal(code, 0, stdout + stderr);
+    return stdout;
+  };
+  const stdout = await measured('1m');
   const { limit, sentence } = JSON.parse(stdout) as Record<'limit' | 'sentence', string>;
   assert.equal(limit, 'slow-statement', stdout);
   assert.match(sentence, /^One MariaDB serves \d+ users/);
   assert.doesNotMatch(stdout, /hunter/);
+
+  await app.apply(({ database }) => (database['topology'] = 'replication'));
+  await app.quiet();
+  const switched = await folder.run(
+    ['database', 'switchover', '--context', '.', '--namespace', app.namespace],
+    VERB_TIMEOUT,
+  );
+  assert.equal(switched.code, 0, switched.stderr);
+  await app.quiet();
+  assert.match(await measured('10s'), /"sentence":"A MariaDB with 2 replicas serves.*"statement":"DO SLEEP/);
 });

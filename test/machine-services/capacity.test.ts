@@ -11,8 +11,9 @@ import { test } from 'node:test';
 import { loadApp } from '../../src/app/load.ts';
 import { nameLimit } from '../../src/capacity/limit/name-limit.ts';
 import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
-import { testedApplication } from '../../src/cli/load/tested-application.ts';
+import { testedApplication, type TestedApplication } from '../../src/cli/load/tested-application.ts';
 import { withLoad } from '../../src/cli/capacity/capacity-load.ts';
+import { playedCalls } from '../../src/cli/load/played-calls.ts';
 import type { VerbContext } from '../../src/cli/verb.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
@@ -73,6 +74,21 @@ test('capacity', async (t) => {
     await t.test('a slow disk shows that the limit is redo-log', async () => {
       await using _ = await slowDisk(app.pids()['database'] ?? 0, 50);
       await showsLimit(app, { path: '/redo-log', perSecond: 300 }, 'redo-log');
+    });
+
+  if (inSoak(true, false))
+    await t.test('the pod that plays users watches a database of the user’s own by itself', async () => {
+      const { database = assert.fail() } = (await testedIn(app)).tested;
+      const never = new Promise<never>(() => undefined);
+      const watchedAs = (DATABASE_URL: string) => {
+        const context = { env: { DATABASE_URL }, interrupted: new AbortController().signal };
+        return playedCalls({ playing: never, over: never, finish: () => undefined, context }).watchDatabase(
+          1_000,
+        );
+      };
+      const [use] = await Promise.all([watchedAs(database.watcher), query(app, 'SELECT SLEEP(2)')]);
+      assert.equal(use?.busiest?.statement, 'SELECT SLEEP(?)');
+      assert.equal(await watchedAs(database.writer), null, 'an account without PROCESS sees nothing');
     });
 
   await t.test('it says how many users are served, and takes its own away', async () => {
@@ -142,17 +158,22 @@ test('capacity', async (t) => {
   });
 });
 
+async function testedIn(app: AppFolder): Promise<{ context: VerbContext; tested: TestedApplication }> {
+  const never = new AbortController().signal;
+  const { stdout, stderr, env } = process;
+  const context: VerbContext = { stdout, stderr, env, cwd: app.path, interrupted: never, hurried: never };
+  const found = await loadApp(undefined, app.path);
+  const tested = await testedApplication(found.app, found.folder, { options: {}, context });
+  return { context, tested };
+}
+
 /** One path gets more requests than it can bear. */
 async function showsLimit(
   app: AppFolder,
   { path, perSecond }: { path: string; perSecond: number },
   limit: string,
 ): Promise<void> {
-  const never = new AbortController().signal;
-  const { stdout, stderr, env } = process;
-  const context: VerbContext = { stdout, stderr, env, cwd: app.path, interrupted: never, hurried: never };
-  const found = await loadApp(undefined, app.path);
-  const tested = await testedApplication(found.app, found.folder, { options: {}, context });
+  const { context, tested } = await testedIn(app);
   const scenario = parseScenario(`users: { think: 100ms }\nsteps: [{ path: ${path} }]`, 'test');
   const users = perSecond / 10;
   const seen = await withLoad({ ...context, scenario, tested }, async ({ startUsers, tryStage }) => {

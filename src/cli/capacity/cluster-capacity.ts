@@ -42,6 +42,8 @@ export async function onCluster(options: TestOptions, context: VerbContext, meas
 
 /** From this share on a node has no reserve. */
 const FULL = 0.92;
+/** On such a node a pod is taken to want so many times what it gets: one that mostly sleeps is not short of processors. */
+const WANTS_MORE = 4;
 
 /** Nobody says how long a pod waited for a processor, or which thread used it. On a full node all of them wait. */
 function machineOf(usage: NodeUsage | undefined): MachineUse | undefined {
@@ -50,7 +52,7 @@ function machineOf(usage: NodeUsage | undefined): MachineUse | undefined {
   const parts = pods.map(({ cpu, ...about }) => ({
     ...about,
     cpu,
-    wanted: busy >= FULL * processors ? processors : cpu,
+    wanted: busy >= FULL * processors ? Math.min(processors, WANTS_MORE * cpu) : cpu,
     busiest: { ran: cpu <= ONE_THREAD ? Math.min(1, cpu) : 0, waited: 0 },
     written: 0,
   }));

@@ -59,7 +59,8 @@ export class DatabaseWatch {
     const ended = over.finally(() => end.abort());
     const [before, looks] = await Promise.all([this.#counters(), this.#look(end.signal), ended]);
     const after = await this.#counters();
-    return before && after && databaseUse(looks, before, after);
+    // An account without the right PROCESS gets the counters only, which would look like a server at rest.
+    return before && after && looks.length > 0 ? databaseUse(looks, before, after) : undefined;
   }
 
   async close(): Promise<void> {
