@@ -72,3 +72,12 @@ test('when the first users can’t start nothing is measured', async () => {
   const startUsers = (): Promise<string[]> => Promise.resolve(['POST /login: 401']);
   await assert.rejects(measured(4_500, 0, { startUsers }), /users can't start.*\n {2}POST \/login: 401/);
 });
+
+test('one request that fails among those of a few users does not mean that nobody is served', async () => {
+  const failing = [1];
+  const { users } = await measured(4_500, 0, {
+    scenario: { ...scenario, users: { ...scenario.users, count: 10 } },
+    tryStage: (plan) => Promise.resolve({ stage: stageOf(plan, 4_500, failing.pop() ?? 0) }),
+  });
+  assert.equal(users, 10);
+});

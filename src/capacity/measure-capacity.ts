@@ -10,7 +10,7 @@ import type { StageResult } from '../load/load.ts';
 import type { StagePlan } from '../load/messages.ts';
 import type { Scenario, Target } from '../load/scenario/scenario.ts';
 import type { Trial } from './search/likely-capacity.ts';
-import { nextTrial, NOBODY, type Capacity } from './search/search.ts';
+import { CERTAIN, nextTrial, NOBODY, type Capacity } from './search/search.ts';
 import { stageTimes } from './search/stage-times.ts';
 
 export interface Measuring {
@@ -119,6 +119,7 @@ function failsAnyway(tried: readonly Tried[], target: Target): boolean {
   const last = tried.at(-1)?.stage;
   return (
     last !== undefined &&
+    tried.length >= CERTAIN &&
     tried.every(({ isMet }) => !isMet) &&
     isQuick(last, target) &&
     last.errors > target.errors

@@ -40,7 +40,7 @@ const LOWER = 8;
 /** A range whose ends are further apart than this says little. */
 const WIDE = 1.2;
 /** So many misses mean that the load is too much. */
-const CERTAIN = 3;
+export const CERTAIN = 3;
 /** How far from where the load was raised to it may lie: that may have ended too early, by several disturbances. */
 const DOUBT = 16;
 
