@@ -30,6 +30,9 @@ export function renderStatus(status: ShownStatus, now: number, paint: Paint): st
             paint,
           ),
           ...renderMembers(database.members ?? [], paint),
+          ...(database.members ?? []).flatMap(({ id, warnings = [] }) =>
+            warnings.map((text) => paint('yellow', `    warning: ${id}: ${text}`)),
+          ),
         ]),
     ...renderMigrations(migrations, paint),
     ...(ledger === undefined ? [] : [part({ name: 'ledger', text: ledger.address ?? '', ...ledger }, paint)]),

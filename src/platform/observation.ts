@@ -98,6 +98,8 @@ export interface DatabaseMember extends Pick<ServerState, 'state' | 'problem'> {
   readonly gtid?: string;
   /** By how many seconds a replica is behind, where it knows. */
   readonly behind?: number;
+  /** What works for now and needs a person's attention, a sentence each. */
+  readonly warnings?: readonly string[];
 }
 
 /** Whether a server could be started as it is wanted, tried while the one before it runs on; on a cluster. */

@@ -30,8 +30,8 @@ export async function withAgentsWords(
     }
   };
   const members = (database.members ?? []).map(async (member) => {
-    const { gtid, behind, problem = member.problem } = (await ask(member.id)) ?? {};
-    return { ...member, ...defined({ gtid, behind, problem }) };
+    const { gtid, behind, warnings, problem = member.problem } = (await ask(member.id)) ?? {};
+    return { ...member, ...defined({ gtid, behind, problem, warnings }) };
   });
   return { ...database, members: await Promise.all(members) };
 }

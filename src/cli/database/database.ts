@@ -49,10 +49,11 @@ async function statusOf(options: CommonOptions, context: VerbContext): Promise<S
 }
 
 function memberLine(member: DatabaseMember): string {
-  const { id, role, state, address = '', problem } = member;
+  const { id, role, state, address = '', problem, warnings = [] } = member;
   const line =
     `${id.padEnd(12)} ${role.padEnd(8)} ${state.padEnd(9)} ${address} ${progressOf(member)}`.trimEnd();
-  return problem === undefined ? line : `${line}\n  ${problem}`;
+  const notes = [...(problem === undefined ? [] : [problem]), ...warnings.map((text) => `warning: ${text}`)];
+  return [line, ...notes].join('\n  ');
 }
 
 /** Prints where the database is; with a login also its password, for programs that connect. */

@@ -19,6 +19,8 @@ import { LeaseKeeper, LEASE_TIMING } from '../replication/lease-keeper.ts';
 import { Member } from '../replication/member.ts';
 import type { MemberState, Tending } from '../replication/member-parts.ts';
 import { UnsharedFiles } from '../replication/unshared-files.ts';
+import { DiskWatch } from '../storage/disk-watch.ts';
+import { TableWatch } from '../tables/table-watch.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import type { ReplicationOptions } from '../single-server.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
@@ -55,6 +57,8 @@ export class AgentMember {
   readonly #members: KnownMembers;
   readonly #server: AgentServer;
   readonly #unshared: UnsharedFiles;
+  readonly #disk: DiskWatch;
+  readonly #tables: TableWatch;
   /** How it copies the others now. */
   #topology: SeveralServers;
   #member: Tending;
@@ -86,6 +90,18 @@ export class AgentMember {
       onStarted: (pid, start) => this.#noteIdentity(pid, start),
       onReplace: ({ id }) => this.#unshared.save(id, () => this.#members.logged(id)),
       signal,
+    });
+    const upkeep = {
+      folder: settings.dataFolder,
+      connect: () => this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT),
+      topology: () => this.#topology,
+      log,
+    };
+    this.#disk = new DiskWatch(upkeep);
+    this.#tables = new TableWatch({
+      ...upkeep,
+      database: settings.database,
+      isPrimary: () => this.takesWrites,
     });
     this.#topology = membership.topology;
     this.#keeper = this.#newKeeper();
@@ -181,6 +197,8 @@ export class AgentMember {
   /** Until it is to end: then it hands over, if it is the primary and there is a standby. */
   async run(): Promise<void> {
     const { membership, signal } = this.#parts;
+    void this.#disk.run(signal);
+    void this.#tables.run(signal);
     for (;;) {
       const over = new AbortController();
       const running = this.#member.run(over.signal);
@@ -212,7 +230,7 @@ export class AgentMember {
     const others = this.#members.all
       .filter(({ id }) => id !== self)
       .map((member) => this.#members.ask(member));
-    return areAgreed(topology, await Promise.all(others));
+    return areAgreed(topology, await Promise.all(others)) && this.#tables.allows(topology);
   }
 
   async #change(running: Promise<void>, isLeading: boolean): Promise<void> {
@@ -245,9 +263,11 @@ export class AgentMember {
   async state(): Promise<MemberState> {
     const { topology: wanted, members } = this.#parts.membership;
     const state = await this.#member.state();
+    const warnings = [...this.#disk.warnings, ...this.#tables.warnings];
     return {
       ...state,
       problem: state.problem ?? this.#unshared.problem,
+      warnings: warnings.length === 0 ? undefined : warnings,
       topology: this.#topology,
       wanted,
       knows: members.map(({ id }) => id),

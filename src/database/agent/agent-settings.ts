@@ -21,6 +21,8 @@ export interface AgentSettings {
   readonly probePort: number;
   /** How long MariaDB may take to end after a SIGTERM before it is killed, in ms. */
   readonly graceMs: number;
+  /** The file with the record of the database (data-stamp.ts), which the platform keeps outside the volume. It may be missing. */
+  readonly recordFile?: string;
   /** Where both listen; without it on every address. */
   readonly host?: string;
   /** Of a database with several servers. */
@@ -50,6 +52,8 @@ export interface Membership {
   readonly lease: LeasePlace;
   /** Writes that no replica can acknowledge are made all the same. */
   readonly writesAlone: boolean;
+  /** How long the primary may be unresponsive before a failover, unless the timeouts have grown; ms. */
+  readonly failoverTimeout: number;
   /** The node of a cluster that it runs on. */
   readonly node?: string;
   /** Of the proxy that this member has beside it, if it has one. */
@@ -74,7 +78,11 @@ export function agentSettings(env: Environment): AgentSettings {
     port: wholeNumber(env, 'HOLDFAST_DATABASE_PORT', 3306, largestPort),
     probePort: wholeNumber(env, 'HOLDFAST_PROBE_PORT', 8081, largestPort),
     graceMs: durationIn(env, 'HOLDFAST_GRACE', '55s'),
-    ...defined({ host: env['HOLDFAST_HOST'], membership: membershipIn(env) }),
+    ...defined({
+      host: env['HOLDFAST_HOST'],
+      recordFile: env['HOLDFAST_DATABASE_RECORD'],
+      membership: membershipIn(env),
+    }),
   };
 }
 
@@ -87,7 +95,16 @@ function membershipIn(env: Environment): Membership | undefined {
     throw new UserError(`HOLDFAST_MEMBER is ${self}, which is not one of HOLDFAST_MEMBERS`);
   const optional = defined({ proxy: proxyIn(env), node: env['HOLDFAST_NODE'] });
   const writesAlone = env['HOLDFAST_WITHOUT_REPLICAS'] === 'write';
-  return { self, topology: topologyIn(env), members, lease: leasePlaceIn(env), writesAlone, ...optional };
+  const failoverTimeout = durationIn(env, 'HOLDFAST_FAILOVER_TIMEOUT', '2s');
+  return {
+    self,
+    topology: topologyIn(env),
+    members,
+    lease: leasePlaceIn(env),
+    writesAlone,
+    failoverTimeout,
+    ...optional,
+  };
 }
 
 function topologyIn(env: Environment): SeveralServers {

@@ -40,6 +40,8 @@ export interface MemberState {
   readonly behind?: number | undefined;
   /** What is wrong, for people. */
   readonly problem?: string | undefined;
+  /** What works for now and needs a person's attention, a sentence each. */
+  readonly warnings?: readonly string[] | undefined;
   /** The machine that it runs on, where there are several. */
   readonly node?: string | undefined;
   /** Of a member of a Galera cluster. */

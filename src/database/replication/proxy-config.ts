@@ -11,6 +11,8 @@ export interface ProxySpec {
   readonly writePort: number;
   readonly readPort: number;
   readonly members: readonly (MemberAddress & { readonly agentPort: number })[];
+  /** `database.failoverTimeout`, from which the timeouts of the health checks follow; ms. */
+  readonly failoverTimeout?: number;
   /** With it servers get their addresses over this runtime socket, and are not used before. */
   readonly socket?: string;
 }

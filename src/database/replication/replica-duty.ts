@@ -1,5 +1,6 @@
 /** What a replica does: it follows whoever it has to, and becomes the primary when it is named and the primary has ended. */
 import { isDeepStrictEqual } from 'node:util';
+import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 import { sequenceOf } from './gtid.ts';
 import { upstreamOf, type Lease } from './lease.ts';
 import { placeOf, type MemberParts, type Running, type Upstream } from './member-parts.ts';
@@ -241,6 +242,7 @@ export class ReplicaDuty {
   async #applyAgain(why: string, lease: Lease, running: Running): Promise<void> {
     const { clock } = this.#parts;
     if (!(await this.#resign(why, lease, running))) return;
+    await tolerateMemoryTable(running.session, why);
     const since = clock() - this.#triedAt;
     if (since < TRY_AGAIN) return;
     if (since > CALM) this.#tries = 0;

@@ -194,12 +194,12 @@ export class MachineMembers {
     const watch = this.#watches.get(id) ?? this.#watch(id);
     const life = { ...record, exit: `its agent: ${record.exit ?? 'ended'}` };
     const { state, problem } = serverState(life, watch.state, Date.now());
-    const { role, gtid, behind } = this.#states.get(id) ?? {};
+    const { role, gtid, behind, warnings } = this.#states.get(id) ?? {};
     const pid = record.exitedAt === undefined ? record.identity?.pid : undefined;
     return {
       ...about,
       state,
-      ...defined({ pid, problem, gtid, behind }),
+      ...defined({ pid, problem, gtid, behind, warnings }),
       ...(role === 'primary' ? { role } : {}),
     };
   }
