@@ -114,6 +114,10 @@ export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = ow
     `CREATE DATABASE IF NOT EXISTS ${quotedName(accounts.database)}`,
     ...dropUsers(unwanted(accounts, hosts)),
     ...grants(accounts, hosts).flatMap(makeAccount),
+    // No other member may read from a server that has just started, until its agent has proven the data.
+    ...(accounts.members?.replicas ?? []).map(
+      ({ user }) => `ALTER USER ${accountNames(user, hosts).join(', ')} ACCOUNT LOCK`,
+    ),
   ];
   return statements.map((statement) => `${statement};\n`).join('');
 }

@@ -54,7 +54,7 @@ async function startProxy(
   const [writePort, readPort] = [await freePort(), await freePort()];
   await writeProxyFiles(file, { host: HOST, writePort, readPort, members, ...(isTold ? { socket } : {}) });
   // The first checks last for as long as the test wants, however busy the machine is.
-  const config = (await readFile(file, 'utf8')).replaceAll(/(timeout check|timeout connect) 1s/g, '$1 10m');
+  const config = (await readFile(file, 'utf8')).replaceAll(/(timeout check|timeout connect) \w+/g, '$1 10m');
   await writeFile(file, callsDown ? config : config.replace('from-file global', 'from-file none'));
   startTool([await haproxyBinary(), '-db', '-f', file], { searchPath: '', scratch }, t.signal);
   const reached = (): Promise<string | undefined> => text(connect(writePort, HOST)).catch(() => undefined);

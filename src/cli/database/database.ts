@@ -1,7 +1,6 @@
 /** `database`: the servers of the application's database, their addresses, and who takes writes. */
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { UserError } from '../../app/failure.ts';
 import { loadApp } from '../../app/load.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
@@ -16,29 +15,26 @@ import { readIfThere } from '../../platform/json-file.ts';
 import { DATABASE_PROXY, isDatabaseServer } from '../../platform/machine/process-record.ts';
 import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
 import { survivors } from '../../platform/machine/survivors.ts';
-import type { SwitchoverOptions, UrlOptions } from './database-options.ts';
+import type { UrlOptions } from './database-options.ts';
 import { progressOf } from './member-words.ts';
 import { EXIT_FAILED, print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 import { controlOf, notRunning, placeOf, requireRunning } from '../verb-context.ts';
 
-/** How long a switchover may take, with a replica that has to catch up before; ms. */
-const SWITCHOVER_TIMEOUT = 60_000;
-const LOOK_INTERVAL = 50;
-
-/** @returns 0 when nothing would be lost if the primary ended now */
+/** @returns 0 when another server would take over quickly and without loss if the primary failed now */
 export async function databaseStatus(options: CommonOptions, context: VerbContext): Promise<number> {
   const database = await statusOf(options, context);
   const lease = hasSeveralServers(database) ? await leaseOf(options, context) : undefined;
-  const { sentence, isSafe } = outlook(database.topology, lease);
+  const { behind } = database.members?.find(({ id }) => id === lease?.standby?.id) ?? {};
+  const { sentence, isSafe, failoverSeconds } = outlook(database.topology, lease, behind);
   if (options.json === true) {
     const standby = lease && { standby: lease.standby?.id ?? null };
-    printJson(context, { ...database, ...standby, isSafe, outlook: sentence });
+    printJson(context, { ...database, ...standby, isSafe, failoverSeconds, outlook: sentence });
   } else for (const line of [...(database.members ?? []).map(memberLine), sentence]) print(context, line);
   return isSafe ? 0 : EXIT_FAILED;
 }
 
-async function statusOf(options: CommonOptions, context: VerbContext): Promise<Status['database']> {
+export async function statusOf(options: CommonOptions, context: VerbContext): Promise<Status['database']> {
   const control = await controlOf(options, context);
   const status = await control.status().catch(requireRunning(options, context));
   if (status === undefined || status.database.topology === 'none')
@@ -89,47 +85,12 @@ async function loginOf(state: StateFolder, name: string): Promise<{ user: string
   throw new UserError(`--login is a service or migrator, not "${name}"`);
 }
 
-/** Another member becomes the primary; writes pause for a moment and none is lost. */
-export async function switchover(options: SwitchoverOptions, context: VerbContext): Promise<number> {
-  const store = await storeOf(options, context);
-  const before = await store.read(context.interrupted);
-  if (before.primary === null && options.to === undefined)
-    throw new UserError('only a database with topology replication or galera can switch over');
-  const to = options.to ?? before.standby?.id;
-  if (to === undefined) throw new OperationError('there is no standby just now that could take over');
-  if (to === before.primary) throw new UserError(`${to} is the primary already`);
-  await ask(store, to, context.interrupted);
-  const after = await followed(store, to, context.interrupted);
-  if (options.json === true) printJson(context, { primary: after.primary, epoch: after.epoch });
-  else print(context, `${to} is the primary now, in place of ${before.primary ?? 'nobody'}.`);
-  return 0;
-}
-
-async function ask(store: LeaseStore, wanted: string, signal: AbortSignal): Promise<void> {
-  while (!(await store.change(await store.read(signal), { wanted }, signal)).isDone);
-}
-
-async function followed(store: LeaseStore, to: string, interrupted: AbortSignal): Promise<Lease> {
-  const limit = AbortSignal.any([interrupted, AbortSignal.timeout(SWITCHOVER_TIMEOUT)]);
-  for (;;) {
-    const lease = await store.read(interrupted);
-    if (lease.primary === to && lease.state === 'active') return lease;
-    if (lease.wanted !== to && lease.state === 'active')
-      throw new OperationError(
-        `${to} can't take over: it does not answer, or is not in step. See: holdfast database status`,
-      );
-    if (limit.aborted)
-      throw new OperationError(`${to} has not taken over in time; ${lease.primary ?? ''} goes on`);
-    await sleep(LOOK_INTERVAL);
-  }
-}
-
 /** Of a database with several servers: who takes writes, and who may follow. */
 export async function leaseOf(options: CommonOptions, context: VerbContext): Promise<Lease> {
   return (await storeOf(options, context)).read(context.interrupted);
 }
 
-async function storeOf(options: CommonOptions, context: VerbContext): Promise<LeaseStore> {
+export async function storeOf(options: CommonOptions, context: VerbContext): Promise<LeaseStore> {
   if (options.context !== undefined)
     return (await import('./cluster-database.ts')).clusterLease(options, context);
   return new FileLeaseStore(leaseFolder((await placeOf(options, context)).state));

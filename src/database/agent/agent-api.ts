@@ -25,18 +25,21 @@ export function agentApi(
 ): AgentApi {
   const state = (): Promise<AgentState> => agent.state();
   const api: AgentApi = new Hono();
-  api.get('/primary', (c) => {
+  api.get('/primary', async (c) => {
     const { member } = agent;
+    // A proxy that knows already that this is no primary gets its response when that changes, and so has to poll far less often.
+    if (c.req.header('x-haproxy-server-state')?.startsWith('DOWN') === true) await member?.untilPrimary();
     const belongsHere = member?.takesWrites === true;
     member?.proxies.tell(remoteAddress(c), belongsHere);
     if (belongsHere) return c.text('primary');
     return c.text('no', 503);
   });
   api.get('/replica', async (c) => {
-    const { role, applies, behind } = (await agent.member?.state()) ?? {};
-    const most = Number(c.req.query('behind') ?? Infinity);
-    const isFresh = role === 'replica' && applies === true && behind !== undefined && behind <= most;
-    return isFresh ? c.text('replica') : c.text('no', 503);
+    const { role, applies, behind = Infinity } = (await agent.member?.state()) ?? {};
+    if (role !== 'replica') return c.text('no', 503);
+    const most = Number(c.req.query('behind') ?? Number.MAX_VALUE);
+    // After 404 the proxy sends no new connections here, and lets running queries finish.
+    return applies === true && behind <= most ? c.text('replica') : c.text('behind', 404);
   });
   api.get('/member', async (c) => c.json((await agent.member?.state()) ?? {}));
   api.get('/logged', async (c) => {
@@ -49,6 +52,7 @@ export function agentApi(
     const secret = /^Bearer (.*)$/.exec(c.req.header('authorization') ?? '')?.[1] ?? '';
     if (member === undefined || !(await member.logins.mayCopy({ secret, isEncrypted })))
       return c.text('only for members of this database', 403);
+    if (!member.mayDonate) return c.text('its data is not proven to be up to date', 503);
     return stream(c, async (out) => {
       const gone = new AbortController();
       out.onAbort(() => gone.abort());

@@ -15,9 +15,11 @@ import { requireGalera } from '../galera/provider.ts';
 import { AgentServer, type Start } from '../replication/agent-server.ts';
 import { sendCopy, type CopyPlace } from '../replication/copy.ts';
 import type { Meeting } from '../replication/lease-store.ts';
-import { LeaseKeeper, LEASE_TIMING } from '../replication/lease-keeper.ts';
+import { LeaseKeeper } from '../replication/lease-keeper.ts';
 import { Member } from '../replication/member.ts';
 import type { MemberState, Tending } from '../replication/member-parts.ts';
+import { checkTimeout } from '../replication/proxy-config.ts';
+import { longWrite } from '../replication/refuse-writes.ts';
 import { UnsharedFiles } from '../replication/unshared-files.ts';
 import { DiskWatch } from '../storage/disk-watch.ts';
 import { TableWatch } from '../tables/table-watch.ts';
@@ -36,6 +38,8 @@ import { areAgreed, passOn } from './topology-change.ts';
 const SESSION_TIMEOUT = 10_000;
 /** Between two looks whether the topology is to change; ms. */
 const CHANGE_POLL = 200;
+/** Between two checks whether a member that the lease names has begun to take writes; ms. */
+const OPEN_POLL = 10;
 const clock = (): number => performance.now();
 
 export interface AgentMemberParts {
@@ -69,7 +73,7 @@ export class AgentMember {
   constructor(parts: AgentMemberParts) {
     const { membership, meeting, child, supervisor, settings, log, signal } = parts;
     this.#parts = parts;
-    this.#members = new KnownMembers(membership.members, meeting);
+    this.#members = new KnownMembers(membership.members, meeting, (ms) => this.#keeper.stretch(ms));
     this.logins = new MemberLogins({
       self: membership.self,
       members: this.#members,
@@ -84,6 +88,7 @@ export class AgentMember {
       supervisor,
       place,
       socketPath: join(settings.scratchFolder, 'mariadb.sock'),
+      recordFile: settings.recordFile,
       admin: async () => this.#accounts.admin,
       certificate: () => this.logins.certificate(),
       onStart: (start) => (this.#start = start),
@@ -111,7 +116,7 @@ export class AgentMember {
   #newKeeper(): LeaseKeeper {
     const { membership, meeting } = this.#parts;
     const [{ self }, { store }, topology] = [membership, meeting, this.#topology];
-    return new LeaseKeeper({ self, store, clock, timing: LEASE_TIMING, topology });
+    return new LeaseKeeper({ self, store, clock, baseTimeout: membership.failoverTimeout, topology });
   }
 
   #newMember(): Tending {
@@ -128,11 +133,12 @@ export class AgentMember {
       ...this.#about(),
       node: membership.node,
       writesAlone: membership.writesAlone,
-      isFirst: this.#members.all[0]?.id === membership.self,
       heartbeat: current(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
       replica: (id) => this.logins.replica(id),
       upstream: (member) => this.logins.upstream(member),
       server: this.#server,
+      logged: ({ id }) => this.#members.logged(id),
+      inspect: (member) => this.#members.ask(member),
       ask: async (member) => {
         const state = await this.#members.ask(member);
         return state?.life === undefined ? undefined : state;
@@ -141,15 +147,15 @@ export class AgentMember {
   }
 
   #inCluster(server: GaleraServer): GaleraMember {
-    const order = this.#members.all.map(({ id }) => id);
-    return new GaleraMember({ ...this.#about(), order, server, ask: (member) => this.#members.ask(member) });
+    return new GaleraMember({ ...this.#about(), server, ask: (member) => this.#members.ask(member) });
   }
 
-  #about(): Omit<GaleraMemberParts, 'order' | 'server' | 'ask'> {
+  #about(): Omit<GaleraMemberParts, 'server' | 'ask'> {
     const { membership, log } = this.#parts;
     return {
       self: this.#members.of(membership.self),
       others: this.#members.all.filter(({ id }) => id !== membership.self),
+      order: this.#members.all.map(({ id }) => id),
       admin: current(() => this.#accounts.admin),
       keeper: this.#keeper,
       hasEnded: (member) => this.#members.hasEnded(member),
@@ -194,6 +200,20 @@ export class AgentMember {
     return this.#member.takesWrites;
   }
 
+  get mayDonate(): boolean {
+    return this.#member.mayDonate;
+  }
+
+  /** Resolves when it takes writes, or after half of the time that a proxy's health check may take. */
+  async untilPrimary(): Promise<void> {
+    const { self, failoverTimeout } = this.#parts.membership;
+    const end = clock() + checkTimeout(failoverTimeout) / 2;
+    while (!this.takesWrites && clock() < end) {
+      const pause = this.#keeper.lease?.primary === self ? this.#keeper.relax(OPEN_POLL) : end - clock();
+      await this.#keeper.nextChange(pause);
+    }
+  }
+
   /** Until it is to end: then it hands over, if it is the primary and there is a standby. */
   async run(): Promise<void> {
     const { membership, signal } = this.#parts;
@@ -205,9 +225,14 @@ export class AgentMember {
       const isLeading = await this.#untilChange();
       if (signal.aborted && this.takesWrites) await handOverFirst(this.#keeper, membership.self);
       over.abort();
-      if (signal.aborted) return running;
+      if (signal.aborted) return this.#prepareStop(running);
       await this.#change(running, isLeading);
     }
+  }
+
+  async #prepareStop(running: Promise<void>): Promise<void> {
+    await running;
+    await this.#member.prepareStop?.().catch((error: unknown) => this.#parts.log(messageOf(error)));
   }
 
   /** Resolves when the servers are to copy each other in another way, or it is to end. @returns whether it is to say so itself */
@@ -230,7 +255,13 @@ export class AgentMember {
     const others = this.#members.all
       .filter(({ id }) => id !== self)
       .map((member) => this.#members.ask(member));
-    return areAgreed(topology, await Promise.all(others)) && this.#tables.allows(topology);
+    if (!areAgreed(topology, await Promise.all(others))) return false;
+    return (await this.#tables.allows(topology)) && !(await this.#hasLongWrite().catch(() => true));
+  }
+
+  async #hasLongWrite(): Promise<boolean> {
+    const session = await this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT);
+    return (await longWrite(session).finally(() => session.close())) !== undefined;
   }
 
   async #change(running: Promise<void>, isLeading: boolean): Promise<void> {

@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { OperationError } from '../../app/failure.ts';
+import { corruptionIn } from '../recovery/corruption.ts';
 import { diagnose } from '../server/diagnosis.ts';
 import type { ServerCommand, ServerLife, ServerProcess } from '../server/server-process.ts';
 import { failuresAfter } from '../../scaling/backoff.ts';
@@ -22,6 +23,8 @@ export class ChildServer implements ServerProcess {
   readonly #parts: ChildParts;
   #child: ChildProcess | undefined;
   #life: ServerLife | undefined;
+  /** What a server has logged about a corrupt page. It stays until the data has been replaced. */
+  corruption: string | undefined;
   /** How often it was started. */
   starts = 0;
   /** Resolves when the one that was started last has ended. */
@@ -56,6 +59,7 @@ export class ChildServer implements ServerProcess {
     let log = '';
     for (const stream of [child.stdout, child.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => {
+        this.corruption ??= corruptionIn(log.slice(log.lastIndexOf('\n') + 1) + text);
         log = (log + text).slice(-keptOutput);
         output(text);
       });

@@ -21,7 +21,11 @@ export class KnownMembers {
   readonly #meeting: Meeting;
   readonly #connections = new Agent({ keepAlive: true });
 
-  constructor(members: readonly MemberSettings[], meeting: Meeting) {
+  readonly #stretch: (ms: number) => number;
+
+  /** @param stretch scales a timeout to the load of the host */
+  constructor(members: readonly MemberSettings[], meeting: Meeting, stretch: (ms: number) => number) {
+    this.#stretch = stretch;
     this.all = members.map((member) => located(member, meeting));
     this.#meeting = meeting;
   }
@@ -38,7 +42,7 @@ export class KnownMembers {
    */
   async ask({ id }: MemberAddress): Promise<MemberState | undefined> {
     try {
-      return JSON.parse(await this.#get(id, '/member', ANSWER_TIMEOUT)) as MemberState;
+      return JSON.parse(await this.#get(id, '/member', this.#stretch(ANSWER_TIMEOUT))) as MemberState;
     } catch {
       return undefined;
     }

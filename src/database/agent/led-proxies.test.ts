@@ -11,6 +11,8 @@ test('a proxy leads clients to a member until it is told otherwise, or has ended
   proxies.tell('10.0.0.3', false);
   assert.equal(proxies.count, 2);
   proxies.tell('10.0.0.1', false);
+  assert.equal(proxies.count, 2, 'one failed health check does not take a server out');
+  proxies.tell('10.0.0.1', false);
   assert.equal(proxies.count, 1);
   now = 1_400;
   assert.equal(proxies.count, 1, 'it may still wait for an answer');

@@ -3,15 +3,16 @@
  * waits until each of them knows better: until then it leads new clients here, who would read old data.
  */
 import { setTimeout as delay } from 'node:timers/promises';
+import { FALL } from '../replication/proxy-config.ts';
 
-/** Each asks five times a second, and does without a member that has not answered for a second; ms. */
+/** Each proxy polls five times a second, so one that has not for this long has stopped; ms. */
 const GONE = 1_500;
 const POLL = 5;
 
 export class LedProxies {
   readonly #clock: () => number;
-  /** By address, with when they were told so. */
-  readonly #led = new Map<string, number>();
+  /** By address, with when they last polled and how often they have been refused since they were led here. */
+  readonly #led = new Map<string, { readonly at: number; readonly refusals: number }>();
 
   /** @param clock ms since this agent's process has started */
   constructor(clock: () => number) {
@@ -19,14 +20,15 @@ export class LedProxies {
   }
 
   tell(proxy: string, belongsHere: boolean): void {
-    if (belongsHere) this.#led.set(proxy, this.#clock());
+    const refusals = belongsHere ? 0 : (this.#led.get(proxy)?.refusals ?? FALL) + 1;
+    if (refusals < FALL) this.#led.set(proxy, { at: this.#clock(), refusals });
     else this.#led.delete(proxy);
   }
 
   /** Also those that have asked nothing since they were told, but for any that have ended. */
   get count(): number {
     const now = this.#clock();
-    return [...this.#led.values()].filter((at) => now - at < GONE).length;
+    return [...this.#led.values()].filter(({ at }) => now - at < GONE).length;
   }
 
   /** Resolves when nobody is led here any more, also not by what the agent before this one has said. */

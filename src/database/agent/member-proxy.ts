@@ -15,7 +15,10 @@ import { startTool } from '../replication/tool.ts';
 const LOOK_INTERVAL = 100;
 const AGAIN = 500;
 
-export interface MemberProxyParts extends Pick<ProxySpec, 'host' | 'writePort' | 'readPort' | 'members'> {
+export interface MemberProxyParts extends Pick<
+  ProxySpec,
+  'host' | 'writePort' | 'readPort' | 'members' | 'failoverTimeout'
+> {
   /** For its files. */
   readonly folder: string;
   readonly searchPath: string;

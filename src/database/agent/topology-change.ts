@@ -7,6 +7,7 @@ import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
+import { claimOf } from '../replication/lease.ts';
 import { end, othersThan } from '../replication/member-server.ts';
 import type { MemberServer, MemberState } from '../replication/member-parts.ts';
 
@@ -27,7 +28,7 @@ export async function passOn(
   { server, keeper, admin }: { server: MemberServer; keeper: LeaseKeeper; admin: Account },
 ): Promise<void> {
   const { lease } = keeper;
-  if (lease === undefined) return;
+  if (lease === undefined || lease.primary === null) return;
   const session = await server.connect(admin, ANSWER_TIMEOUT);
   try {
     // It waits for the writes under way, and refuses new ones with a certain answer.
@@ -39,10 +40,7 @@ export async function passOn(
   }
   const next = {
     topology,
-    epoch: lease.epoch + 1,
-    state: 'promoting',
-    standby: null,
-    wanted: null,
+    ...claimOf(lease.primary, lease.epoch + 1),
     position: null,
     // Nobody has a copy yet.
     history: randomUUID(),

@@ -4,26 +4,29 @@
  */
 import { randomUUID } from 'node:crypto';
 import { restartDelay } from '../../scaling/backoff.ts';
-import type { Lease } from '../replication/lease.ts';
+import { BlockedNotice } from '../recovery/blocked-notice.ts';
+import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
+import { claimOf, type Lease } from '../replication/lease.ts';
 import type { MemberState, Running } from '../replication/member-parts.ts';
 import type { GroupStatus } from './group-status.ts';
 import { endedInVain } from './joining.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
-import { nextStart, NAME_IT, type NextStart, type Standing } from './next-start.ts';
-import { parsePosition, type Position } from './position.ts';
+import { nextStart, reportsOf, type NextStart, type Standing } from './next-start.ts';
+import { parsePosition, positionText, type Position } from './position.ts';
 
 /** In ms. */
 const TIMING = {
   /** Servers that have lost each other may come together again by themselves for so long. */
   reunion: 5_000,
-  /** Who is silent for a moment may have just been started, and a server may recover before it answers. */
-  patience: 10_000,
-  recovery: 60_000,
   /** Servers join one after the other, but nobody waits longer for another one. */
   turn: 15_000,
   /** Between two looks at data that can't be read. */
   look: 1_000,
 } as const;
+
+/** After so many clones without joining, the member says so and waits longer before each further one. */
+const CLONES_IN_VAIN = 2;
+const CLONE_BACKOFF = { first: 60_000, most: 3_600_000 };
 
 /** A server that answers. */
 interface Started {
@@ -37,7 +40,12 @@ export class EntryDuty {
   readonly #tell: (problem: string) => void;
   #position: Position | null | undefined;
   #aloneSince: number | undefined;
-  #askedSince: number | undefined;
+  readonly #notice: BlockedNotice;
+  /** What the members said of their data when it last decided. */
+  #reports: readonly Reported[] = [];
+  /** Since its server last took part. */
+  #clones = 0;
+  #clonedAt = 0;
   #waitsSince: number | undefined;
   #isCopying = false;
   #failures = 0;
@@ -48,6 +56,7 @@ export class EntryDuty {
   constructor(parts: GaleraMemberParts, tell: (problem: string) => void) {
     this.#parts = parts;
     this.#tell = tell;
+    this.#notice = new BlockedNotice(parts.keeper, parts.clock);
   }
 
   /** Of data without a server; null: it belongs to no cluster. */
@@ -60,13 +69,14 @@ export class EntryDuty {
   }
 
   get needsPerson(): boolean {
-    return this.#askedSince !== undefined;
+    return this.#notice.text !== undefined || this.#clones >= CLONES_IN_VAIN;
   }
 
   /** Its server is connected with the majority. */
   arrive(): void {
     this.#aloneSince = undefined;
-    this.#askedSince = undefined;
+    this.#clones = 0;
+    this.#notice.clear();
   }
 
   /** Its server has ended. */
@@ -83,7 +93,7 @@ export class EntryDuty {
     await this.#lookAtData();
     if (this.#position === undefined || clock() < this.#startsAt) return undefined;
     const next = await this.#next(lease, this.#position);
-    if (next.kind !== 'ask') this.#askedSince = undefined;
+    if (next.kind !== 'ask') this.#notice.clear();
     if (next.kind !== 'wait') this.#waitsSince = undefined;
     switch (next.kind) {
       case 'wait':
@@ -93,7 +103,7 @@ export class EntryDuty {
         await this.#askPerson(next, lease);
         break;
       case 'copy':
-        await this.#copy(next.from);
+        await this.#copy(next);
         break;
       case 'join':
         await this.#parts.withdrawn();
@@ -120,7 +130,7 @@ export class EntryDuty {
   async findOthers(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
     const { clock, others, ask, hasEnded, log, server } = this.#parts;
     this.#aloneSince ??= clock();
-    const mayReunite = clock() - this.#aloneSince < TIMING.reunion;
+    const mayReunite = clock() - this.#aloneSince < this.#parts.keeper.stretch(TIMING.reunion);
     // Who has ended does not come back as it was, and who has not joined yet was not there when they lost each other.
     const mayReturn = others.map(async (member) => {
       const state = await ask(member);
@@ -143,38 +153,53 @@ export class EntryDuty {
     const { self, others, order, server, ask, clock } = this.#parts;
     const waitedFor = clock() - (this.#waitsSince ?? clock());
     const standings = others.map(async (other) => standingOf(other.id, await ask(other)));
-    return nextStart({
-      self: { id: self.id, isPart: false, runs: server.process.isRunning, position },
+    const data: DataReport = {
+      ...(await server.process.describe()),
+      position: position && positionText(position),
+    };
+    const situation = {
+      self: { id: self.id, isPart: false, runs: server.process.isRunning, position, data },
       others: await Promise.all(standings),
       order,
       lease,
       isInTurn: waitedFor < TIMING.turn,
-      wasMember: await server.hasHistory(),
-    });
+    };
+    this.#reports = reportsOf(situation);
+    return nextStart(situation);
   }
 
   /** So that one begins only. */
   async #claim(lease: Lease, how: 'begin' | 'begin-anew'): Promise<boolean> {
     const { keeper, self } = this.#parts;
-    const claim = { primary: self.id, epoch: lease.epoch + 1, state: 'promoting', standby: null } as const;
+    const epoch = Math.max(lease.epoch, ...this.#reports.map(({ data }) => data?.epoch ?? 0)) + 1;
     const isNew = how === 'begin-anew';
-    if (isNew) this.#position = null;
-    const anew = isNew ? { position: null, history: randomUUID(), alone: false } : {};
-    return keeper.change({ ...claim, wanted: null, ...anew }, lease);
+    // A lease that was lost gets a position at once, since without one the next start would begin another cluster.
+    const position = lease.position ?? this.#reports.find(({ id }) => id === self.id)?.data?.position ?? null;
+    const data = isNew
+      ? { position: null, history: randomUUID(), alone: false }
+      : { position, history: lease.history ?? randomUUID() };
+    const isDone = await keeper.change({ ...claimOf(self.id, epoch), ...data }, lease);
+    if (isDone && isNew) this.#position = null;
+    return isDone;
   }
 
-  async #copy(from: string): Promise<void> {
-    const { others, server, log } = this.#parts;
+  async #copy({ from, isRedundant }: Extract<NextStart, { kind: 'copy' }>): Promise<void> {
+    const { others, server, log, clock } = this.#parts;
     const member = others.find(({ id }) => id === from);
     if (member === undefined) return;
+    if (clock() - this.#clonedAt < restartDelay(this.#clones + 1 - CLONES_IN_VAIN, CLONE_BACKOFF))
+      return this.#tell(
+        `it could not join after ${this.#clones} clones, and waits before the next one. Its log says why; under heavy writes, pause them`,
+      );
     this.#backOff();
     log(`copies the data of ${from}`);
     this.#isCopying = true;
-    await server.copyFrom(member).catch((error: unknown) => {
+    await server.copyFrom(member, { isRedundant }).catch((error: unknown) => {
       this.#isCopying = false;
       throw error;
     });
     this.#position = undefined;
+    [this.#clones, this.#clonedAt] = [this.#clones + 1, clock()];
     [this.#failures, this.#startsAt] = [0, 0];
   }
 
@@ -202,19 +227,23 @@ export class EntryDuty {
   }
 
   /** From then on a person may name a server. */
-  async #askPerson({ why, isSlow }: Extract<NextStart, { kind: 'ask' }>, lease: Lease): Promise<void> {
-    const { clock, keeper } = this.#parts;
-    this.#askedSince ??= clock();
-    if (clock() - this.#askedSince < (isSlow ? TIMING.recovery : TIMING.patience)) return;
-    this.#tell(`${why}. ${NAME_IT}`);
-    if (lease.primary !== null)
-      await keeper.change({ primary: null, state: 'released', standby: null, wanted: null }, lease);
+  async #askPerson(undecided: Undecided, lease: Lease): Promise<void> {
+    // As long as a member may still respond, the lease has to keep saying who the writer was.
+    const more =
+      undecided.awaited === undefined ? ({ primary: null, state: 'released', standby: null } as const) : {};
+    await this.#notice.raise(undecided, this.#reports, lease, more);
+    if (this.#notice.text !== undefined) this.#tell(this.#notice.text);
   }
 }
 
 function standingOf(id: string, state: MemberState | undefined): Standing {
-  const { galera } = state ?? {};
+  const { galera, data } = state ?? {};
   if (galera === undefined) return { id, isPart: false, runs: false, position: undefined };
   const { position, ...about } = galera;
-  return { id, ...about, position: position === undefined ? undefined : (parsePosition(position) ?? null) };
+  return {
+    id,
+    ...about,
+    data,
+    position: position === undefined ? undefined : (parsePosition(position) ?? null),
+  };
 }

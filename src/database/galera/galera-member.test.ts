@@ -27,7 +27,14 @@ interface Surroundings {
 /** The member `a`, which begins the cluster. Its server always says that it is in step. */
 function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
   const session = { run, rows: async () => ROWS, close: () => undefined };
-  const keeper = { follow: done, change: done, insist: done };
+  const keeper = {
+    follow: done,
+    change: done,
+    insist: done,
+    stretch: Number,
+    relax: Number,
+    timeoutsAfter: () => null,
+  };
   return new GaleraMember({
     self: { id: 'a' },
     others: [],
@@ -35,9 +42,13 @@ function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
     keeper: Object.defineProperty(keeper, 'lease', { get: lease }),
     server: {
       position: async () => ({ uuid: UUID, seqno: 17 }),
-      hasHistory: done,
       run: done,
-      process: { isRunning: true, kill, connect: async () => session },
+      process: {
+        isRunning: true,
+        kill,
+        connect: async () => session,
+        describe: async () => ({ hasData: true }),
+      },
     },
     clock,
     log: () => undefined,

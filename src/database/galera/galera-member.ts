@@ -33,6 +33,7 @@ export class GaleraMember implements Tending {
   readonly #trouble = new ToldTrouble();
   #running: Running | undefined;
   #seen: Seen | undefined;
+  #stamped: string | undefined;
   #isConnecting = false;
   #problem: string | undefined;
 
@@ -49,7 +50,12 @@ export class GaleraMember implements Tending {
     return this.#writer.isOpen && keeper.lease?.primary === self.id && (isSynced || isDonor);
   }
 
+  get mayDonate(): boolean {
+    return this.#seen?.status.isPart === true && this.#running !== undefined;
+  }
+
   async state(): Promise<MemberState> {
+    const stored = await this.#parts.server.process.describe();
     const galera = this.#galeraState();
     return {
       life: this.#running?.life,
@@ -58,6 +64,7 @@ export class GaleraMember implements Tending {
       gtid: galera.position ?? undefined,
       behind: galera.isSynced ? 0 : undefined,
       problem: this.#problem ?? this.#trouble.text,
+      data: { ...stored, position: galera.position },
       galera,
     };
   }
@@ -72,19 +79,26 @@ export class GaleraMember implements Tending {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const following = this.#parts.keeper.follow(signal);
+    const { keeper } = this.#parts;
+    const following = keeper.follow(signal);
     while (!signal.aborted) {
       await this.#round().catch((error: unknown) => this.#failed(error));
-      await delay(TIMING.round, undefined, { signal }).catch(() => undefined);
+      await delay(keeper.relax(TIMING.round), undefined, { signal }).catch(() => undefined);
     }
     await following;
   }
 
+  async prepareStop(): Promise<void> {
+    const [running, { lease }] = [this.#running, this.#parts.keeper];
+    if (running === undefined || lease === undefined || !this.takesWrites) return;
+    await this.#writer.stop(lease, running, () => this.#look(lease, running, true));
+  }
+
   /** Undefined when it is not known how the server is now. */
   get #status(): GroupStatus | undefined {
-    const { clock, server } = this.#parts;
+    const { clock, server, keeper } = this.#parts;
     if (this.#seen === undefined || !server.process.isRunning) return undefined;
-    return clock() - this.#seen.at < TIMING.fresh ? this.#seen.status : undefined;
+    return clock() - this.#seen.at < keeper.stretch(TIMING.fresh) ? this.#seen.status : undefined;
   }
 
   async #round(): Promise<void> {
@@ -102,7 +116,10 @@ export class GaleraMember implements Tending {
     const { server, admin, log } = this.#parts;
     const started = await this.#entry.begin(lease);
     if (started === undefined) return;
-    this.#running = { session: await server.process.connect(admin, TIMING.answer), life: started.life };
+    this.#running = {
+      session: await server.process.connect(admin, this.#parts.keeper.stretch(TIMING.answer)),
+      life: started.life,
+    };
     this.#entry.arrive();
     log(started.begins ? 'its server has begun the cluster' : 'its server has joined the cluster');
   }
@@ -112,7 +129,33 @@ export class GaleraMember implements Tending {
     if (!status.isPart) await this.#writer.lose(lease);
     if (!status.isConnected) return this.#entry.findOthers(lease, running, status);
     this.#entry.arrive();
-    if (status.isPart) await this.#writer.tend(lease, running, status, () => this.#look(lease, running));
+    if (!status.isPart || (await this.#leaveIfCorrupt())) return;
+    await this.#stamp(lease);
+    await this.#writer.tend(lease, running, status, () => this.#look(lease, running));
+  }
+
+  /** A server with corrupt data stops once an intact one is there to be cloned. @returns whether it has stopped */
+  async #leaveIfCorrupt(): Promise<boolean> {
+    const { server, others, ask, log } = this.#parts;
+    const { damage } = await server.process.describe();
+    if (damage === undefined) return false;
+    const states = await Promise.all(others.map(ask));
+    if (!states.some((state) => state?.galera?.isSynced === true && state.data?.damage === undefined))
+      return false;
+    log(`ends its server: its data is corrupt (${damage})`);
+    // After a crash the other servers would not have a majority.
+    await server.process.shutDown();
+    return true;
+  }
+
+  async #stamp({ history, epoch }: Lease): Promise<void> {
+    const stamp = `${history} ${epoch} ${this.#running?.life}`;
+    if (history === null || stamp === this.#stamped) return;
+    this.#stamped = stamp;
+    // A full disk must not keep the member from its other duties, and the next epoch is stamped again.
+    await this.#parts.server.process
+      .stamp(history, epoch)
+      .catch((error: unknown) => this.#tell(String(error)));
   }
 
   async #look(lease: Lease, running: Running, hasCaughtUp = false): Promise<GroupStatus> {
@@ -157,11 +200,13 @@ export class GaleraMember implements Tending {
     if (running === undefined || this.#isConnecting || !server.process.isRunning) return;
     running.session.close();
     this.#isConnecting = true;
-    const session = await server.process.connect(admin, TIMING.answer).catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return undefined;
-      log('ends its server: it does not answer any more');
-      server.process.kill();
-    });
+    const session = await server.process
+      .connect(admin, this.#parts.keeper.stretch(TIMING.answer))
+      .catch((error: unknown) => {
+        if ((error as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return undefined;
+        log('ends its server: it does not answer any more');
+        server.process.kill();
+      });
     this.#isConnecting = false;
     if (session === undefined) return;
     if (this.#running === running) this.#running = { ...running, session };

@@ -1,12 +1,13 @@
 /** A member's server in a Galera cluster, as the child of its agent. */
-import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '../../platform/json-file.ts';
-import { GALERA, type AgentServer } from '../replication/agent-server.ts';
+import { GALERA } from '../recovery/data-report.ts';
+import type { AgentServer } from '../replication/agent-server.ts';
 import { receiveCopy, type CopyPlace } from '../replication/copy.ts';
 import type { MemberAddress } from '../replication/member-parts.ts';
-import { startTool } from '../replication/tool.ts';
+import { startTool, ToolFailure } from '../replication/tool.ts';
+import { diagnose } from '../server/diagnosis.ts';
 import { offlineServer } from '../server/offline-server.ts';
 import { serverPaths } from '../single-server.ts';
 import { recoveredPosition, savedState, type Position } from './position.ts';
@@ -47,8 +48,9 @@ export class GaleraServer {
   async position(): Promise<Position | undefined> {
     const { place, provider, signal } = this.#parts;
     const { data } = serverPaths(place.folder);
+    const { history, damage } = await this.process.describe();
     // What was written since it was one has no numbers.
-    if (!existsSync(data) || !(await this.process.hasDataOf(GALERA))) return undefined;
+    if (history !== GALERA || damage !== undefined) return undefined;
     const args = [
       ...offlineServer(data, place),
       '--binlog-format=ROW',
@@ -57,12 +59,13 @@ export class GaleraServer {
       '--wsrep-cluster-address=gcomm://',
       '--wsrep-recover',
     ];
-    return recoveredPosition(await startTool(args, place, signal).done);
-  }
-
-  /** Its data has been that of a member before. */
-  hasHistory(): Promise<boolean> {
-    return this.process.hasHistory();
+    try {
+      return recoveredPosition(await startTool(args, place, signal).done);
+    } catch (error) {
+      if (error instanceof ToolFailure)
+        this.process.noteFailure(diagnose({ code: 1, signal: null, log: error.said }));
+      throw error;
+    }
   }
 
   /** Resolves when it answers. Without a position it begins another cluster. */
@@ -72,17 +75,17 @@ export class GaleraServer {
     const state = join(serverPaths(folder).data, 'grastate.dat');
     if (start.position === undefined) await rm(state, { force: true });
     else await writeFileSafely(state, savedState(start.position, start.begins));
-    // Members that copy each other in another way must not take this for data of theirs.
-    await this.process.noteHistory(GALERA);
+    await this.process.noteGalera();
     await writeTransfer(scratch, start.position);
     this.start = start;
     await this.process.start(start.begins ? 'primary' : 'replica', life);
   }
 
   /** Replaces the data by a copy of another member's. */
-  async copyFrom(member: MemberAddress): Promise<void> {
+  async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
     const { place, signal } = this.#parts;
-    await receiveCopy(member, place, async () => undefined, signal);
-    await this.process.noteHistory(GALERA);
+    await receiveCopy(member, place, { look: async () => undefined, isRedundant }, signal);
+    this.process.acceptDamage();
+    await this.process.noteGalera();
   }
 }

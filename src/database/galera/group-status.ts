@@ -12,6 +12,8 @@ export interface GroupStatus {
   readonly position: Position | undefined;
   /** The same, as its data says it; on the disk once the log of the engine is flushed. */
   readonly kept: Position | undefined;
+  /** How many transactions it has sent to the cluster since its start. */
+  readonly replicated: number;
   /** The first write that it can still hand on by itself. */
   readonly keptFrom: number;
   /**
@@ -40,6 +42,7 @@ export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
     position,
     // Earlier releases, such as 11.4.5, don't tell. Without any position the cluster would begin anew after a crash, with any data.
     kept: values.has('wsrep_se_checkpoint') ? parsePosition(text('se_checkpoint')) : position,
+    replicated: Number(text('replicated')),
     keptFrom: Number(text('local_cached_downto')),
     pauses: Number(text('flow_control_sent')),
     pausedFor: Number(text('flow_control_paused_ns')) / 1_000_000,

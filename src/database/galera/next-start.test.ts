@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { GALERA } from '../recovery/data-report.ts';
 import { NO_LEASE, type Lease } from '../replication/lease.ts';
 import { nextStart, type NextStart, type Standing } from './next-start.ts';
+import { positionText } from './position.ts';
 
 const CLUSTER = '5f495ae7-fdd8-11f1-a93f-2602c6204174';
 const ANOTHER = 'b64d4f00-fdd8-11f1-836d-d2fe31ce0204';
@@ -10,7 +12,9 @@ const ORDER = ['a', 'b', 'c'];
 
 function standing(id: string, seqno: number | null | undefined, more: Partial<Standing> = {}): Standing {
   const position = typeof seqno === 'number' ? { uuid: CLUSTER, seqno } : seqno;
-  return { id, isPart: false, runs: false, position, ...more };
+  const text = position && positionText(position);
+  const data = { hasData: position !== null, history: position ? GALERA : undefined, position: text };
+  return { id, isPart: false, runs: false, position, data: seqno === undefined ? undefined : data, ...more };
 }
 
 const part = (id: string, seqno: number, keptFrom = 1): Standing =>
@@ -20,18 +24,26 @@ const part = (id: string, seqno: number, keptFrom = 1): Standing =>
 function next(
   [self = standing('a', null), ...others]: readonly Standing[],
   lease: Partial<Lease> = {},
-  { isInTurn = true, wasMember = true } = {},
+  { isInTurn = true } = {},
 ): NextStart {
   const known = { ...NO_LEASE, primary: 'a', position: `${CLUSTER}:5`, ...lease };
-  return nextStart({ self, others, order: ORDER, lease: known, isInTurn, wasMember });
+  return nextStart({ self, others, order: ORDER, lease: known, isInTurn });
 }
 
 test('a server joins with what it has as long as another one keeps what it lacks', () => {
   assert.deepEqual(next([standing('b', 7), part('a', 9)]), { kind: 'join' });
-  assert.deepEqual(next([standing('b', 7), part('a', 99, 9)]), { kind: 'copy', from: 'a' });
-  assert.deepEqual(next([standing('b', null), part('a', 9), part('c', 9)]), { kind: 'copy', from: 'c' });
+  assert.deepEqual(next([standing('b', 7), part('a', 99, 9)]), {
+    kind: 'copy',
+    from: 'a',
+    isRedundant: true,
+  });
+  assert.deepEqual(next([standing('b', null), part('a', 9), part('c', 9)]), {
+    kind: 'copy',
+    from: 'c',
+    isRedundant: false,
+  });
   const strange = standing('b', 7, { position: { uuid: ANOTHER, seqno: 7 } });
-  assert.deepEqual(next([strange, part('a', 9)]), { kind: 'copy', from: 'a' });
+  assert.deepEqual(next([strange, part('a', 9)]), { kind: 'copy', from: 'a', isRedundant: false });
   assert.equal(next([standing('b', 12), part('a', 9)]).kind, 'wait', 'the others apply what they have');
 });
 
@@ -48,19 +60,38 @@ test('one server after the other gets a copy, so the next one has another server
   const copying = standing('b', null, { copies: true });
   for (const isInTurn of [true, false])
     assert.deepEqual(next([fresh, writer, copying], {}, { isInTurn }), { kind: 'wait', for: 'b' });
-  const late = { kind: 'copy', from: 'a' } as const;
+  const late = { kind: 'copy', from: 'a', isRedundant: false } as const;
   assert.deepEqual(next([fresh, writer, standing('b', null)], {}, { isInTurn: false }), late);
   assert.deepEqual(next([standing('b', null), writer, fresh]), late);
-  assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'copy', from: 'b' });
+  assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'copy', from: 'b', isRedundant: false });
 });
 
 test('the first cluster has the data of the server that took writes before', () => {
   const fresh = { primary: null, position: null };
   const none = [standing('a', null), standing('b', null), standing('c', null)];
-  assert.deepEqual(next(none, fresh, { wasMember: false }), { kind: 'begin-anew' });
-  assert.deepEqual(next(none.toReversed(), fresh, { wasMember: false }), { kind: 'wait', for: 'a' });
-  assert.deepEqual(next(none, { primary: 'b', position: null }), { kind: 'wait', for: 'b' });
-  assert.equal(next(none, fresh).kind, 'ask', 'it was a member, and what the members agreed on is lost');
+  assert.deepEqual(next(none, fresh), { kind: 'begin-anew' });
+  assert.deepEqual(next(none.toReversed(), fresh), { kind: 'wait', for: 'a' });
+  const replicas = none.map((one) => ({ ...one, data: { hasData: true, history: 'h', position: null } }));
+  assert.deepEqual(next(replicas, { primary: 'b', position: null }), { kind: 'wait', for: 'b' });
+  assert.equal(next(replicas, fresh).kind, 'ask', 'they were members, and the lease is lost');
+});
+
+test('without the lease the cluster begins again only when every volume is intact', () => {
+  const lost = { primary: null, position: null };
+  assert.deepEqual(next([standing('b', 9), standing('a', 8), standing('c', 8)], lost), { kind: 'begin' });
+  assert.equal(next([standing('a', null), standing('b', 9), standing('c', 9)], lost).kind, 'ask');
+  assert.equal(next([standing('a', null), standing('b', null), standing('c', undefined)], lost).kind, 'ask');
+  assert.equal(next([standing('a', 9), standing('b', null), standing('c', 9)], lost).kind, 'ask');
+});
+
+test('without the volume of the writer the others go on only if they must have applied its last write', () => {
+  const kindOf = (seqno: number, lease: Partial<Lease>, runs = false): string =>
+    next([standing('b', seqno, { runs }), standing('a', null), standing('c', seqno)], lease).kind;
+  assert.equal(kindOf(7, { activity: 'busy' }), 'ask');
+  assert.equal(kindOf(7, { activity: 'busy' }, true), 'begin');
+  assert.equal(kindOf(7, { activity: 'final' }), 'begin');
+  assert.equal(kindOf(5, { activity: 'idle' }), 'begin');
+  assert.equal(kindOf(6, { activity: 'idle' }), 'ask');
 });
 
 test('nobody begins again while a server may have later writes, or when writes are missing', () => {
@@ -68,7 +99,10 @@ test('nobody begins again while a server may have later writes, or when writes a
   const behind = next([standing('a', 4), standing('b', 3), standing('c', null)]);
   assert.match(behind.kind === 'ask' ? behind.why : '', /writes are missing: .*:5/);
   const other = standing('a', 0, { position: { uuid: ANOTHER, seqno: 900 } });
-  assert.deepEqual(next([other, standing('b', 6), standing('c', 5)]), { kind: 'wait', for: 'b' });
+  assert.deepEqual(next([other, standing('b', 6), standing('c', 5)], { primary: 'c' }), {
+    kind: 'wait',
+    for: 'b',
+  });
 });
 
 test('a person may name a server only while nobody knows which one has everything', () => {

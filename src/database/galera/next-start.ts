@@ -2,6 +2,8 @@
  * What a member does that has no part in the cluster: join it, or begin it again after all have ended. The one with the latest
  * writes begins, and only when all have told how far they go: so nothing that was acknowledged is left behind. Pure.
  */
+import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
+import { chosenByOperator, firstStart, isRolledBack } from '../recovery/first-start.ts';
 import type { Lease } from '../replication/lease.ts';
 import { parsePosition, type Position } from './position.ts';
 
@@ -18,19 +20,19 @@ export interface Standing {
   readonly keptFrom?: number | undefined;
   /** It gets another one's data just now. */
   readonly copies?: boolean;
+  readonly data?: DataReport | undefined;
 }
 
 export type NextStart =
   | { readonly kind: 'join' }
   /** Takes over another member's data first. */
-  | { readonly kind: 'copy'; readonly from: string }
+  | { readonly kind: 'copy'; readonly from: string; readonly isRedundant: boolean }
   /** Goes on with the cluster's UUID and numbers. */
   | { readonly kind: 'begin' }
   /** Its data becomes that of another cluster, whatever the others have. */
   | { readonly kind: 'begin-anew' }
   | { readonly kind: 'wait'; readonly for?: string }
-  /** Only a person can say which data is to be gone on with, unless things change soon, or slowly. */
-  | { readonly kind: 'ask'; readonly why: string; readonly isSlow?: boolean };
+  | Undecided;
 
 export interface Situation {
   readonly self: Standing;
@@ -40,19 +42,25 @@ export interface Situation {
   readonly lease: Lease;
   /** It waits for those that join before it: the cluster stands still for a moment for each, and longer for several at once. */
   readonly isInTurn: boolean;
-  /** Its data has been that of a member before. */
-  readonly wasMember: boolean;
 }
-
-export const NAME_IT = 'Name the server whose data counts: holdfast database switchover --to ID';
 
 export function nextStart(situation: Situation): NextStart {
   const { self, others, lease } = situation;
   const parts = others.filter(({ isPart }) => isPart);
   if (parts.length > 0) return joining(situation, parts);
-  // While nobody is known to have everything, this is a person's word.
-  if (lease.primary === null && lease.wanted === self.id) return { kind: 'begin-anew' };
-  return lease.position === null ? first(situation) : again(situation, lease.position);
+  const members = reportsOf(situation);
+  const chosen = chosenByOperator(lease);
+  const isFirst = lease.position === null && !isRolledBack(lease, members);
+  const first = isFirst ? firstStart(lease, members) : undefined;
+  const beginner = chosen ?? (first?.kind === 'begin' ? first.id : undefined);
+  if (beginner !== undefined)
+    return beginner === self.id ? { kind: 'begin-anew' } : { kind: 'wait', for: beginner };
+  return first?.kind === 'ask' ? first : again(situation);
+}
+
+/** What all members have said of their data, in their order. */
+export function reportsOf({ self, others, order }: Situation): Reported[] {
+  return order.map((id) => ({ id, data: [self, ...others].find((member) => member.id === id)?.data }));
 }
 
 /** What a member lacks it gets from the others, as long as they keep it. */
@@ -79,8 +87,10 @@ function copying(situation: Situation, parts: readonly Standing[]): NextStart {
     (other) => !other.isPart && (other.copies === true || (isInTurn && isReady(other, situation))),
   );
   if (busy !== undefined) return { kind: 'wait', for: busy.id };
-  const from = parts.find(({ id }) => id !== lease.primary) ?? parts[0];
-  return from === undefined ? { kind: 'wait', for: self.id } : { kind: 'copy', from: from.id };
+  const intact = parts.filter(({ data }) => data?.damage === undefined);
+  const from = intact.find(({ id }) => id !== lease.primary) ?? intact[0] ?? parts[0];
+  if (from === undefined) return { kind: 'wait', for: self.id };
+  return { kind: 'copy', from: from.id, isRedundant: hasReached(from, self.position) };
 }
 
 /** It joins, or is about to, or goes first to get a copy. */
@@ -95,33 +105,51 @@ function joinsBefore({ self, others, order }: Situation): Standing | undefined {
   );
 }
 
-/** There was no cluster of these members yet. Who took writes until now has everything. */
-function first({ self, order, lease, wasMember }: Situation): NextStart {
-  const beginner = lease.primary ?? order[0] ?? self.id;
-  if (beginner !== self.id) return { kind: 'wait', for: beginner };
-  if (lease.primary === null && wasMember)
-    return { kind: 'ask', why: 'it is not known any more which server has the latest data' };
-  return { kind: 'begin-anew' };
+function hasReached({ position }: Standing, least: Position | null | undefined): boolean {
+  return Boolean(least) && position?.uuid === least?.uuid && (position?.seqno ?? -1) >= (least?.seqno ?? 0);
 }
 
 /** All have ended, or have lost the others. */
-function again({ self, others, order, lease }: Situation, reached: string): NextStart {
+function again({ self, others, order, lease }: Situation): NextStart {
   const all = [self, ...others];
   const silent = all.filter(({ position }) => position === undefined);
   if (silent.length > 0) {
-    const why = `${silent.map(({ id }) => id).join(', ')} may have later writes, and does not tell`;
-    return { kind: 'ask', why, isSlow: silent.every(({ runs }) => runs) };
+    const why = `${silent.map(({ id }) => id).join(', ')} may have later writes`;
+    return { kind: 'ask', why, awaited: silent.every(({ runs }) => runs) ? 'starting' : 'unresponsive' };
   }
-  const least = parsePosition(reached);
+  // Without a position in the lease, all members have to be of one cluster.
+  const least = parsePosition(lease.position) ?? { uuid: self.position?.uuid ?? '', seqno: 0 };
   const best = latest(all, [lease.primary, ...order], least);
-  if (best === undefined)
-    return {
-      kind: 'ask',
-      why: `writes are missing: the cluster had reached ${reached}, and no server has that`,
-    };
+  if (best === undefined || !isComplete(all, lease, least))
+    return { kind: 'ask', why: whyNot(lease, best === undefined) };
   // Two servers that had lost each other could come together again beside one that begins.
   const mayBegin = self.runs || others.every(({ runs }) => !runs);
   return best.id === self.id && mayBegin ? { kind: 'begin' } : { kind: 'wait', for: best.id };
+}
+
+/**
+ * Galera acknowledges a write once the writer has committed it and the others have received it. Their disks get it a moment later, so
+ * after a crash of all servers only the writer's is certain to have it. A server that still runs has applied all that it received.
+ */
+function isComplete(
+  all: readonly Standing[],
+  { primary, position, activity }: Lease,
+  least: Position,
+): boolean {
+  const current = all.filter((member) => hasReached(member, least));
+  const writers = all.filter(({ id }) => primary === null || position === null || id === primary);
+  if (writers.every((writer) => current.includes(writer))) return true;
+  if (position === null) return false;
+  const isUnchanged =
+    activity === 'idle' && current.every((member) => member.position?.seqno === least.seqno);
+  return isUnchanged || activity === 'final' || current.some(({ runs }) => runs);
+}
+
+function whyNot({ position }: Lease, isBehind: boolean): string {
+  if (position === null) return 'the lease is lost or outdated, and the servers disagree';
+  return isBehind
+    ? `writes are missing: the cluster had reached ${position}, and no server has that`
+    : 'the last writes may have been only on volumes that are lost or older';
 }
 
 /** Of those that are not behind what was reached; among equals one that runs, and then the first. */

@@ -2,11 +2,14 @@
  * Which one server of a Galera cluster takes writes. Others could as well, but then transactions would collide. Whoever follows
  * first applies all that the cluster has, so nobody reads less at the address for writes than was acknowledged there.
  */
+import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../app/failure.ts';
-import type { Lease } from '../replication/lease.ts';
+import { claimOf, type Lease } from '../replication/lease.ts';
 import { end, othersThan } from '../replication/member-server.ts';
 import type { MemberState, Running } from '../replication/member-parts.ts';
+import { timeoutsChange } from '../replication/primary-report.ts';
+import { SwitchoverGate } from '../replication/refuse-writes.ts';
 import type { GroupStatus } from './group-status.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
 import { positionText } from './position.ts';
@@ -20,6 +23,9 @@ const TIMING = {
   turn: 200,
   /** How often it is noted how far the writes have come, and who could follow. */
   note: 1_000,
+  /** A write has been committed this long after it was sent, and without another one for `idle` the cluster counts as idle. */
+  commit: 200,
+  idle: 500,
 } as const;
 
 /** Answered once the server has all that the cluster has written, and only while it belongs to the majority. */
@@ -27,7 +33,17 @@ const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
 
 export class WriterDuty {
   readonly #parts: GaleraMemberParts;
+  readonly #gate: SwitchoverGate;
   #notedAt = 0;
+  #openedAt = 0;
+  /** Changes of the membership also advance Galera's position, so that of the last write is kept apart. */
+  #lastWrite: { readonly count: number; readonly at: number; readonly position: string | null } = {
+    count: -1,
+    at: 0,
+    position: null,
+  };
+  /** The last writer was replaced for being unresponsive. */
+  #hasTimedOut = false;
   #missingSince: number | undefined;
   #behindSince: number | undefined;
   /** It takes writes, and connections for them belong here. */
@@ -37,6 +53,7 @@ export class WriterDuty {
 
   constructor(parts: GaleraMemberParts) {
     this.#parts = parts;
+    this.#gate = new SwitchoverGate(parts.keeper, parts.clock);
   }
 
   /** Its server has ended. */
@@ -52,6 +69,25 @@ export class WriterDuty {
     this.isOpen = false;
     this.#missingSince = undefined;
     if (primary === self.id && state === 'active') await keeper.change({ state: 'released' }, lease);
+  }
+
+  /** Records the last write before a clean stop. Any member that has it may then begin the cluster again without this one's volume. */
+  async stop(lease: Lease, running: Running, look: () => Promise<GroupStatus>): Promise<void> {
+    if (await this.#isAnotherJoining()) return;
+    if (!(await this.#gate.close(running.session, lease))) return;
+    this.isOpen = false;
+    this.#followWrites(await look());
+    await this.#parts.keeper.change(
+      { activity: 'final', position: this.#lastWrite.position ?? lease.position },
+      { epoch: lease.epoch },
+    );
+  }
+
+  #followWrites({ replicated: count, kept }: GroupStatus): void {
+    const now = this.#parts.clock();
+    const at = count === this.#lastWrite.count ? this.#lastWrite.at : now;
+    if (now - at < TIMING.commit)
+      this.#lastWrite = { count, at, position: kept === undefined ? null : positionText(kept) };
   }
 
   /** It has stood still. Its server may be back in the cluster before it hears that another one has taken over. */
@@ -95,11 +131,9 @@ export class WriterDuty {
     const { others, self, ask, hasEnded, clock } = this.#parts;
     const writer = others.find(({ id }) => id === primary);
     const now = clock();
-    const isGone =
-      writer === undefined ||
-      state === 'released' ||
-      (await hasEnded(writer)) ||
-      this.#isLost(await ask(writer));
+    const hasLeft = writer === undefined || state === 'released' || (await hasEnded(writer));
+    const isGone = hasLeft || this.#isLost(await ask(writer));
+    this.#hasTimedOut = !hasLeft;
     if (!isGone) {
       this.#missingSince = undefined;
       return false;
@@ -113,19 +147,17 @@ export class WriterDuty {
     const { isPart = false, isSynced = false } = state?.galera ?? {};
     this.#behindSince = isSynced ? undefined : (this.#behindSince ?? now);
     const behindFor = now - (this.#behindSince ?? now);
-    return behindFor > (isPart ? TIMING.behind : TIMING.silent);
+    return behindFor > this.#parts.keeper.stretch(isPart ? TIMING.behind : TIMING.silent);
   }
 
   async #follow(lease: Lease): Promise<void> {
-    const { epoch, primary } = lease;
+    const { epoch, primary, timeouts, history } = lease;
     const { keeper, self, log } = this.#parts;
-    const next = {
-      primary: self.id,
-      epoch: epoch + 1,
-      state: 'promoting',
-      standby: null,
-      wanted: null,
-    } as const;
+    const backoff = this.#hasTimedOut
+      ? { timeouts: keeper.timeoutsAfter((timeouts?.failovers ?? 0) + 1) }
+      : {};
+    // A lease that was lost needs a history again.
+    const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
     if (await keeper.change(next, { epoch })) log(`takes over from ${primary ?? 'nobody'}`);
     this.#missingSince = undefined;
     this.#behindSince = undefined;
@@ -155,8 +187,11 @@ export class WriterDuty {
     this.isOpen = true;
     this.isReached = true;
     this.#notedAt = 0;
+    this.#openedAt = this.#parts.clock();
+    this.#lastWrite = { count: -1, at: 0, position: null };
+    this.#gate.reset();
     const position = await keptPosition(session, status);
-    await keeper.insist({ state: 'active', position }, lease);
+    await keeper.insist({ state: 'active', position, activity: 'busy', blocked: null }, lease);
   }
 
   /** Refuses writes first, so that whoever is cut off after that knows of each whether it was made. */
@@ -178,27 +213,29 @@ export class WriterDuty {
     });
   }
 
-  async #handOver({ wanted, epoch }: Lease, running: Running): Promise<boolean> {
+  async #handOver(lease: Lease, running: Running): Promise<boolean> {
+    const { wanted, epoch, blocked } = lease;
     const { self, others, ask, keeper, log } = this.#parts;
     // It is what was asked for: later the same wish would move it back there.
     if (wanted === self.id) await keeper.change({ wanted: null }, { epoch });
-    if (wanted === null || wanted === self.id) return false;
+    if (wanted === null) this.#gate.reset();
+    if (wanted === null || wanted === self.id || blocked !== null) return false;
     const states = await Promise.all(others.filter(({ id }) => id === wanted).map(ask));
     if (!states.some((state) => state?.galera?.isSynced)) {
       if (await keeper.change({ wanted: null }, { epoch }))
         log(`can't hand over to ${wanted}: it is not in step`);
       return false;
     }
-    if (await this.#isAnotherJoining()) return false;
+    if (!(await this.#closeForSwitchover(lease, running))) return false;
+    if (await keeper.insist(claimOf(wanted, epoch + 1), { epoch })) log(`hands over to ${wanted}`);
+    return true;
+  }
+
+  async #closeForSwitchover(lease: Lease, running: Running): Promise<boolean> {
+    const { session } = running;
+    const mayClose = !(await this.#isAnotherJoining()) && (await this.#gate.isClear(session, lease));
+    if (!mayClose || !(await this.#gate.close(session, lease))) return false;
     await this.#close(running);
-    const next = {
-      primary: wanted,
-      epoch: epoch + 1,
-      state: 'promoting',
-      standby: null,
-      wanted: null,
-    } as const;
-    if (await keeper.insist(next, { epoch })) log(`hands over to ${wanted}`);
     return true;
   }
 
@@ -213,7 +250,11 @@ export class WriterDuty {
   /** How far the writes have come, and who would follow. */
   async #note(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
     const { keeper, others, ask, clock } = this.#parts;
-    if (clock() - this.#notedAt < TIMING.note) return;
+    this.#followWrites(status);
+    const activity = clock() - this.#lastWrite.at > TIMING.idle ? 'idle' : 'busy';
+    // The lease must not go on saying idle while writes are taken.
+    const isOutdated = activity === 'busy' && lease.activity !== 'busy';
+    if (!isOutdated && clock() - this.#notedAt < TIMING.note) return;
     this.#notedAt = clock();
     const states = await Promise.all(others.map(ask));
     const synced = others.flatMap(({ id }, index) => {
@@ -222,8 +263,15 @@ export class WriterDuty {
     });
     const standby = synced.find(({ id }) => id === lease.standby?.id) ?? synced[0] ?? null;
     const position = await keptPosition(session, status);
-    if (position !== lease.position || !isDeepStrictEqual(standby, lease.standby))
-      await keeper.change({ standby, position }, lease);
+    const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
+    const next = {
+      standby,
+      position,
+      activity,
+      ...cleared,
+      ...timeoutsChange(keeper, lease, clock() - this.#openedAt),
+    } as const;
+    if (!isDeepStrictEqual({ ...lease, ...next }, lease)) await keeper.change(next, lease);
   }
 }
 

@@ -1,18 +1,19 @@
 /** A member's server as the child of its agent, with data of its own or copied from another member. */
-import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OperationError } from '../../app/failure.ts';
 import type { Account } from '../accounts.ts';
 import type { ChildServer } from '../agent/child-server.ts';
+import { readStampFile, recordMismatch, storedData, writeStamp } from '../data-stamp.ts';
+import { blamesData, brokenTable } from '../recovery/corruption.ts';
+import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { volumeOf } from '../server/volume.ts';
 import { readIfThere, writeFileSafely } from '../../platform/json-file.ts';
 import { CANNOT_TAKE_BACK } from '../server/diagnosis.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
-import { serverPaths } from '../single-server.ts';
 import { copiedPosition, receiveCopy, type CopyPlace } from './copy.ts';
 import type { MemberAddress, MemberServer } from './member-parts.ts';
 import { replayRelayLog } from './relay-replay.ts';
@@ -24,6 +25,10 @@ const START_TIMEOUT = 600_000;
 const LEAST_ROOM = 1_048_576;
 const POLL = 20;
 const CONNECT_TIMEOUT = 2_000;
+const CHECK_TIMEOUT = 60_000;
+const SHUTDOWN_TIMEOUT = 30_000;
+/** After so many failed starts in a row that nothing else explains, the data counts as corrupt. */
+const FAILED_STARTS = 2;
 
 /** How a start is to be; the options of the server are made from it. */
 export interface Start {
@@ -38,6 +43,8 @@ export interface AgentServerParts {
   readonly supervisor: ServerSupervisor;
   readonly place: CopyPlace;
   readonly socketPath: string;
+  /** With the platform's record of the database, if it keeps one. */
+  readonly recordFile: string | undefined;
   /** The administrator, as the server knows it. */
   readonly admin: () => Promise<Account>;
   /** By which the members know each other, if there is one. */
@@ -56,14 +63,15 @@ export function historyFile(folder: string): string {
   return join(folder, 'history');
 }
 
-/** The history of data that is that of a Galera cluster. */
-export const GALERA = 'galera';
-
 export class AgentServer implements MemberServer {
   readonly #parts: AgentServerParts;
   /** That which the server has. */
   #certificate: string | undefined;
-  #isUnusable = false;
+  /** What the files said when the server was started or they were last written; they cannot change under a running server. */
+  #stored: DataReport | undefined;
+  #failedStarts = 0;
+  #damage: string | undefined;
+  obstacle: string | undefined;
 
   constructor(parts: AgentServerParts) {
     this.#parts = parts;
@@ -77,11 +85,35 @@ export class AgentServer implements MemberServer {
     return this.#parts.child.exited;
   }
 
-  async hasDataOf(history: string | null): Promise<boolean> {
-    if (!existsSync(serverPaths(this.#parts.place.folder).data)) return false;
-    // No replica can start on it.
-    if (this.#isUnusable) return false;
-    return history === null || (await readIfThere(this.#history)) === history;
+  async describe(): Promise<DataReport> {
+    const stored = (this.isRunning ? this.#stored : undefined) ?? (await this.#read());
+    const damage = this.#damage ?? this.#parts.child.corruption;
+    return stored.hasData ? { ...stored, damage } : stored;
+  }
+
+  /** The stamp counts before the history file, which lies beside the data directory and so may outlive it. */
+  async #read(): Promise<DataReport> {
+    const { place, recordFile } = this.#parts;
+    const stored = await storedData(place.folder);
+    const { hasData, stamp } = stored;
+    const noted = await readIfThere(this.#history);
+    const history = noted === GALERA ? GALERA : (stamp?.history ?? noted);
+    const record = recordFile === undefined ? undefined : await readStampFile(recordFile);
+    const about = { hasData, recordMismatch: recordMismatch(record, stored) };
+    return hasData && stamp?.isSingle !== true ? { ...about, history, epoch: stamp?.epoch } : about;
+  }
+
+  acceptDamage(): void {
+    [this.#damage, this.#failedStarts, this.obstacle] = [undefined, 0, undefined];
+    this.#parts.child.corruption = undefined;
+  }
+
+  /** A server could not work on the data. @param exit why, as `diagnose` says it */
+  noteFailure(exit: string): void {
+    this.obstacle = exit.includes(CANNOT_TAKE_BACK) ? exit : undefined;
+    if (this.obstacle !== undefined || !blamesData(exit)) return;
+    this.#failedStarts += 1;
+    if (this.#failedStarts >= FAILED_STARTS) this.#damage = exit;
   }
 
   async hasRoom(): Promise<boolean> {
@@ -89,13 +121,20 @@ export class AgentServer implements MemberServer {
     return free > LEAST_ROOM;
   }
 
-  async hasHistory(): Promise<boolean> {
-    return (await readIfThere(this.#history)) !== undefined;
+  async noteHistory(history: string | null, epoch: number): Promise<void> {
+    if (history === null) return;
+    await writeFileSafely(this.#history, history);
+    await this.stamp(history, epoch);
   }
 
-  async noteHistory(history: string | null): Promise<void> {
-    this.#isUnusable = false;
-    if (history !== null) await writeFileSafely(this.#history, history);
+  /** Members that replicate in another way must not take this for data of theirs. */
+  async noteGalera(): Promise<void> {
+    await writeFileSafely(this.#history, GALERA);
+  }
+
+  async stamp(history: string, epoch: number): Promise<void> {
+    await writeStamp(this.#parts.place.folder, { history, epoch, isSingle: false });
+    this.#stored = await this.#read();
   }
 
   async start(as: Start['as'], life: string): Promise<void> {
@@ -103,19 +142,31 @@ export class AgentServer implements MemberServer {
     const start = { as, life, isEncrypted: await this.#placeCertificate() };
     onStart(start);
     await supervisor.start();
+    this.#stored = await this.#read();
     await onStarted(child.pid ?? 0, start);
+    const isGalera = (await readIfThere(this.#history)) === GALERA;
     const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
     for (;;) {
-      this.#isUnusable = child.life?.exit?.includes(CANNOT_TAKE_BACK) === true;
-      if (!this.isRunning) throw new OperationError(child.life?.exit ?? 'MariaDB has ended');
+      if (!this.isRunning) {
+        const exit = child.life?.exit ?? 'MariaDB has ended';
+        // A Galera server also stops when it cannot join, which says nothing about its data.
+        if (!isGalera || exit.includes('is damaged')) this.noteFailure(exit);
+        throw new OperationError(exit);
+      }
       limit.throwIfAborted();
       const session = await this.connect(await admin(), CONNECT_TIMEOUT).catch(() => undefined);
       if (session !== undefined) {
         await this.#beginWhereCopied(session).finally(() => session.close());
-        return;
+        return this.#checkTables();
       }
       await delay(POLL);
     }
+  }
+
+  async #checkTables(): Promise<void> {
+    const session = await this.connect(await this.#parts.admin(), CHECK_TIMEOUT);
+    [this.#failedStarts, this.obstacle] = [0, undefined];
+    this.#damage = await brokenTable(session, () => performance.now()).finally(() => session.close());
   }
 
   /** Beside the data, in which the server stands: so it finds it also once all have been moved. @returns whether there is one */
@@ -142,6 +193,11 @@ export class AgentServer implements MemberServer {
     }
   }
 
+  /** Stops the server cleanly, or kills it if that takes too long. */
+  shutDown(): Promise<void> {
+    return this.#parts.supervisor.stop(SHUTDOWN_TIMEOUT, this.#parts.signal);
+  }
+
   kill(): void {
     if (this.isRunning) this.#parts.child.signal('SIGKILL');
   }
@@ -155,14 +211,15 @@ export class AgentServer implements MemberServer {
     await replayRelayLog(server, { ...place, socketPath, admin: await admin() });
   }
 
-  async copyFrom(member: MemberAddress): Promise<void> {
+  async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
     const { place, onReplace, signal } = this.#parts;
     const look = async (copy: string): Promise<string> => {
       const position = await copiedPosition(copy);
       if (![undefined, GALERA].includes(await readIfThere(this.#history))) await onReplace(member);
       return position;
     };
-    const position = await receiveCopy(member, place, look, signal);
+    const position = await receiveCopy(member, place, { look, isRedundant }, signal);
+    this.acceptDamage();
     await writeFile(this.#copied, position, { mode: 0o600 });
   }
 

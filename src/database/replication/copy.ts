@@ -61,14 +61,18 @@ export async function sendCopy(
   });
 }
 
-/**
- * Takes a copy over as this member's data. What was there before is kept beside it, once.
- * @param look at the copy before it is taken over
- */
+export interface Cloning<T> {
+  /** Inspects the clone before it takes the place of the data. */
+  readonly look: (folder: string) => Promise<T>;
+  /** The donor is known to have every transaction of the former data. */
+  readonly isRedundant: boolean;
+}
+
+/** Makes a clone this member's data. */
 export async function receiveCopy<T>(
   member: MemberAddress,
   place: CopyPlace,
-  look: (folder: string) => Promise<T>,
+  { look, isRedundant }: Cloning<T>,
   signal: AbortSignal,
 ): Promise<T> {
   const { folder, requestCopy } = place;
@@ -87,7 +91,7 @@ export async function receiveCopy<T>(
     });
     await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], place, signal).done;
     const seen = await look(unfinished);
-    await keepReplaced(data);
+    await keepReplaced(data, isRedundant);
     await rename(unfinished, data);
     return seen;
   } finally {
@@ -95,12 +99,13 @@ export async function receiveCopy<T>(
   }
 }
 
-/** Nothing that only this member had is lost by that: it may be looked at. */
-async function keepReplaced(data: string): Promise<void> {
+/** The former data moves to `data.replaced`, then to `data.replaced-2` and so on. None of these is ever overwritten. */
+async function keepReplaced(data: string, isRedundant: boolean): Promise<void> {
   if (!existsSync(data)) return;
-  const kept = `${data}.replaced`;
-  await rm(kept, { recursive: true, force: true });
+  let kept = `${data}.replaced`;
+  for (let number = 2; existsSync(kept); number += 1) kept = `${data}.replaced-${number}`;
   await rename(data, kept);
+  if (isRedundant && kept !== `${data}.replaced`) await rm(kept, { recursive: true });
 }
 
 /** The GTID up to which a copy has the writes. */

@@ -5,7 +5,7 @@
 import { watch } from 'node:fs';
 import { link, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { leaseSchema, NO_LEASE, type Lease, type LeaseChange } from './lease.ts';
+import { NO_LEASE, parseLease, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
 
 /** Versions that are kept behind the last: whoever reads one of them just now finds it. */
@@ -28,12 +28,12 @@ export class FileLeaseStore implements LeaseStore {
       if (last === undefined) return NO_LEASE;
       const text = await readFile(this.#file(last), 'utf8').catch(() => undefined);
       // Removed meanwhile: there are later ones.
-      if (text !== undefined) return leaseSchema.parse(JSON.parse(text));
+      if (text !== undefined) return { ...parseLease(text), version: last };
     }
   }
 
   async change(before: Lease, change: LeaseChange): Promise<{ isDone: boolean; lease: Lease }> {
-    const next: Lease = { ...before, ...change, version: before.version + 1 };
+    const next: Lease = { ...before, version: before.version + 1, ...change };
     // That a primary is at work means nothing after the machine has gone down.
     const lasts = Object.keys(change).some((key) => key !== 'renewals');
     const isWritten = await this.#write(next, lasts);

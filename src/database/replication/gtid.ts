@@ -5,3 +5,8 @@ export function sequenceOf(gtid: string | null | undefined): number {
   const found = /(?:^|,)0-\d+-(\d+)/.exec(gtid ?? '');
   return found === null ? 0 : Number(found[1]);
 }
+
+/** The `server_id` of the member that wrote the transaction; 0 when there is none. */
+export function writerOf(gtid: string | null | undefined): number {
+  return Number(/(?:^|,)0-(\d+)-\d+/.exec(gtid ?? '')?.[1] ?? 0);
+}

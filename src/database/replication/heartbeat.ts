@@ -23,7 +23,9 @@ export async function beat(parts: MemberParts, isOpen: () => boolean, signal: Ab
   const { keeper } = parts;
   const heart = new Heart(parts);
   while (!signal.aborted) {
-    await delay(INTERVAL, undefined, { signal }).catch(() => undefined);
+    await delay(Math.min(keeper.relax(INTERVAL), keeper.term / 6), undefined, { signal }).catch(
+      () => undefined,
+    );
     const epoch = keeper.held;
     if (epoch === undefined || !isOpen() || !keeper.hasStandby) heart.rest();
     else await heart.beat(epoch);
@@ -44,7 +46,7 @@ class Heart {
     const { server, heartbeat, keeper, clock } = this.#parts;
     const since = clock();
     try {
-      this.#session ??= await server.connect(heartbeat, TIMEOUT);
+      this.#session ??= await server.connect(heartbeat, keeper.stretch(TIMEOUT));
       await this.#session.run(BEAT);
       keeper.acknowledged(epoch, since);
       this.#beats += 1;
@@ -61,8 +63,8 @@ class Heart {
 }
 
 /** One row beside those: it frees writes that wait since before the replica acknowledged anything. */
-export async function nudge({ server, heartbeat }: MemberParts): Promise<void> {
-  const session = await server.connect(heartbeat, TIMEOUT / 2).catch(() => undefined);
+export async function nudge({ server, heartbeat, keeper }: MemberParts): Promise<void> {
+  const session = await server.connect(heartbeat, keeper.stretch(TIMEOUT / 2)).catch(() => undefined);
   await session?.run(BEAT).catch(() => undefined);
   session?.close();
 }

@@ -1,27 +1,27 @@
 /**
- * What a member knows of the lease, and whether its server may run as the primary. That right ends by itself: it has to be
- * renewed, by the store or by the standby's acknowledgement of a write, before any other member may take it for expired.
+ * What a member knows of the lease, and whether its server may serve as the primary. The lease expires by itself: it has to be
+ * renewed, through the store or by the standby's acknowledgement of a write, before any other member may consider it expired.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { showsLife, topologyOf, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
+import { DEFAULT_TIMEOUT, factorFor, SchedulingDelay, timeoutsFor, type Timeouts } from './timeouts.ts';
 
-/** In ms. A primary ends its server after `fence` without a renewal; only after `expiry` may the standby take over. */
-export interface LeaseTiming {
-  readonly fence: number;
-  readonly expiry: number;
-}
+/** A primary stops serving after this share of the timeout without a renewal. The standby takes over only after all of it. */
+const FENCE = 0.7;
 
-export const LEASE_TIMING: LeaseTiming = { fence: 1_400, expiry: 2_000 };
-
-/** How long the store may take for an answer; ms. */
+/** How long the store may take to respond; ms. */
 const ANSWER_TIMEOUT = 500;
-/** Pause after a question that was not answered; ms. */
+/** Pause after a request that failed; ms. */
 const AGAIN = 50;
 /** Pause between two tries to change the lease; ms. */
 const INSIST = 5;
+/** How long the primary has to restore a lease that was lost, before the others declare it lost; ms. */
+const RESTORE_TIMEOUT = 5_000;
+/** The period of the timer that measures the scheduling delay; ms. */
+const TICK = 100;
 
 /** Each primary has an epoch of its own. Without a standby here any may be named meanwhile. */
 export type LeaseBasis = Pick<Lease, 'epoch'> & Partial<Pick<Lease, 'standby'>>;
@@ -35,17 +35,24 @@ export interface KeeperParts {
   readonly store: LeaseStore;
   /** Monotonic; ms. */
   readonly clock: () => number;
-  readonly timing: LeaseTiming;
+  /** `database.failoverTimeout`; ms. */
+  readonly baseTimeout: number;
   /** Of the member that has this keeper. */
   readonly topology: SeveralServers;
 }
 
 export class LeaseKeeper {
   readonly #parts: KeeperParts;
+  readonly #delay = new SchedulingDelay();
   #lease: Lease | undefined;
   #aliveAt = 0;
   #held: number | undefined;
   #validUntil = 0;
+  /** A write without a response. It may still take effect, as long as the store has this version. */
+  #unanswered: { readonly version: number; readonly change: LeaseChange } | undefined;
+  /** Since when the store has had an older lease than this member knows. */
+  #lostSince: number | undefined;
+  readonly #waiting = new Set<() => void>();
 
   constructor(parts: KeeperParts) {
     this.#parts = parts;
@@ -58,24 +65,44 @@ export class LeaseKeeper {
     return topology === this.#parts.topology ? this.#lease : undefined;
   }
 
+  /** Resolves when there is another version of the lease, or after so many ms. */
+  async nextChange(within: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = setTimeout(resolve, within);
+    this.#waiting.add(resolve);
+    await promise;
+    clearTimeout(timer);
+    this.#waiting.delete(resolve);
+  }
+
   /** How the servers copy each other now, as far as anybody has said it. */
   get topology(): SeveralServers | undefined {
     return (this.#lease && topologyOf(this.#lease)) ?? undefined;
   }
 
-  /** Whether a member is named that acknowledges what is written. */
+  /** Whether a member is named that acknowledges what is written, or may be by a write without a response. */
   get hasStandby(): boolean {
-    return (this.lease?.standby ?? null) !== null;
+    return (this.lease?.standby ?? this.#unanswered?.change.standby ?? null) !== null;
   }
 
-  /** The epoch in which this member has the right to run as the primary. */
+  /** Whether this member may have become the primary, by a write without a response. */
+  get mayHaveClaimed(): boolean {
+    return this.#unanswered?.change.primary === this.#parts.self;
+  }
+
+  /** The epoch in which this member holds the lease. */
   get held(): number | undefined {
     return this.#held;
   }
 
-  /** For how long that right goes on without another renewal; ms, less than 0 once it has ended. */
+  /** For how long it may serve without another renewal; ms, less than 0 afterwards. */
   get validFor(): number {
     return this.#validUntil - this.#parts.clock();
+  }
+
+  /** For how long a renewal is valid; ms. */
+  get term(): number {
+    return FENCE * (this.#lease?.timeouts?.current ?? this.#parts.baseTimeout);
   }
 
   /** For how long nothing was heard of the primary; ms. */
@@ -83,18 +110,69 @@ export class LeaseKeeper {
     return this.#parts.clock() - this.#aliveAt;
   }
 
+  /** After which silence this member considers the primary dead. To wait longer than the lease says is always safe; ms. */
+  get timeout(): number {
+    return Math.max(this.#lease?.timeouts?.current ?? 0, this.timeoutsAfter(0).current);
+  }
+
+  /** The timeouts that fit this host now, after so many failovers in a row. */
+  timeoutsAfter(failovers: number): Timeouts {
+    return timeoutsFor(this.#parts.baseTimeout, failovers, this.#delay.recent);
+  }
+
+  /** Scales a time limit that is written for the default timeout. */
+  stretch(ms: number): number {
+    return Math.round(ms * Math.max(1, this.timeout / DEFAULT_TIMEOUT));
+  }
+
+  /** Scales a polling interval, so that an agent on an overloaded host leaves its share of the CPU to its server. */
+  relax(ms: number): number {
+    return ms * Math.min(16, factorFor(this.#delay.recent, DEFAULT_TIMEOUT));
+  }
+
   /** Follows the store until the signal is aborted. */
   async follow(signal: AbortSignal): Promise<void> {
     const { store } = this.#parts;
+    const measuring = this.#measureDelay(signal);
     while (!signal.aborted) {
       try {
-        this.#see(await store.read(this.#limit(signal)));
+        const known = this.#lease;
+        const found = await store.read(this.#limit(signal));
+        // A change by this member during the read makes the result look older than it is.
+        if (known === this.#lease) await this.#compare(found, signal);
         await store.news(signal);
       } catch {
-        // Out of reach: what was last heard stays, and grows old.
+        // The store is out of reach, so what was last heard stays and grows old.
         await delay(AGAIN);
       }
     }
+    await measuring;
+  }
+
+  async #measureDelay(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    while (!signal.aborted) {
+      const due = clock() + TICK;
+      await delay(TICK, undefined, { signal }).catch(() => undefined);
+      this.#delay.note(clock() - due, clock());
+    }
+  }
+
+  /** A lease that was lost or rolled back is restored by its holder, which alone knows the latest one for certain. */
+  async #compare(found: Lease, signal: AbortSignal): Promise<void> {
+    const { store, self, clock } = this.#parts;
+    const known = this.#lease;
+    if (known === undefined || !isOlder(found, known)) {
+      this.#lostSince = undefined;
+      return this.#see(found);
+    }
+    this.#lostSince ??= clock();
+    const isHolder = this.#held === known.epoch && known.primary === self;
+    if (!isHolder && clock() - this.#lostSince < this.stretch(RESTORE_TIMEOUT)) return;
+    const lost = { primary: null, state: 'released', standby: null, wanted: null } as const;
+    const version = Math.max(known.version, found.version) + 1;
+    const next = { ...known, ...(isHolder ? {} : lost), version };
+    this.#see((await store.change(found, next, this.#limit(signal))).lease);
   }
 
   /**
@@ -107,6 +185,9 @@ export class LeaseKeeper {
     if (before === undefined || !isBasis(basis, before)) return false;
     // What is renewed counts from before it was asked for.
     const asked = this.#parts.clock();
+    // Until the response is there the store may have it already.
+    const pending = { version: before.version, change: { ...this.#unanswered?.change, ...change } };
+    if (change.standby !== undefined) this.#unanswered = pending;
     try {
       const never = new AbortController().signal;
       const { isDone, lease } = await this.#parts.store.change(
@@ -114,8 +195,8 @@ export class LeaseKeeper {
         { topology: this.#parts.topology, ...change },
         this.#limit(never),
       );
-      if (isDone) this.#take(lease, asked);
       this.#see(lease);
+      if (isDone) this.#take(lease, asked);
       return isDone;
     } catch {
       return false;
@@ -135,7 +216,7 @@ export class LeaseKeeper {
   /** The standby has acknowledged a write that was begun at `since`, in the epoch that was held then. */
   acknowledged(epoch: number, since: number): void {
     if (this.#held === epoch && this.hasStandby)
-      this.#validUntil = Math.max(this.#validUntil, since + this.#parts.timing.fence);
+      this.#validUntil = Math.max(this.#validUntil, since + this.term);
   }
 
   /** Another sign that the primary is at work. */
@@ -151,17 +232,24 @@ export class LeaseKeeper {
   #take(lease: Lease, asked: number): void {
     const isMine = lease.primary === this.#parts.self && lease.state !== 'released';
     this.#held = isMine ? lease.epoch : undefined;
-    this.#validUntil = asked + this.#parts.timing.fence;
+    // Only a write that the standby counts as a sign of life is a renewal.
+    if (this.#aliveAt >= asked) this.#validUntil = asked + this.term;
   }
 
   #see(lease: Lease): void {
     const before = this.#lease;
-    if (before !== undefined && lease.version <= before.version) return;
+    if (before !== undefined && (lease.version === before.version || isOlder(lease, before))) return;
     if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#parts.clock();
+    if (lease.version > (this.#unanswered?.version ?? Infinity)) this.#unanswered = undefined;
     this.#lease = lease;
+    for (const wake of this.#waiting) wake();
   }
 
   #limit(signal: AbortSignal): AbortSignal {
-    return AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT)]);
+    return AbortSignal.any([signal, AbortSignal.timeout(this.stretch(ANSWER_TIMEOUT))]);
   }
+}
+
+function isOlder(lease: Lease, known: Lease): boolean {
+  return lease.version < known.version || lease.epoch < known.epoch;
 }

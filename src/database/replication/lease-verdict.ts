@@ -32,6 +32,7 @@ export function leaseVerdict(facts: LeaseFacts): LeaseVerdict {
   if (running === 'alone') return { isOutdated: true };
   const { primary } = lease;
   if (wanted.length > 1 && (primary === null || wanted.includes(primary))) return FINE;
+  if (lease.blocked !== null) return held(lease.blocked);
   if (primary === null)
     return held(
       'it is not known which server has the latest data. Name it: holdfast database switchover --to ID',

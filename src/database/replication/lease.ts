@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import type { Timeouts } from './timeouts.ts';
 
 export interface Lease {
   /** Counted by the store. */
@@ -29,14 +30,25 @@ export interface Lease {
   readonly history: string | null;
   /** No replica acknowledges, and writes are made at the primary alone, as the file wants. */
   readonly alone: boolean;
-  /** Of a Galera cluster, how far its writes have come at least, as `UUID:SEQNO`. Null: it is none. */
+  /** How far the acknowledged writes go at least: a GTID, or `UUID:SEQNO` on Galera. Null: no primary has recorded it yet. */
   readonly position: string | null;
   /** How the servers copy each other now; null: nobody has said it, see `topologyOf`. */
   readonly topology: SeveralServers | null;
+  /** Why the members cannot choose a primary, and what to do. While it is set, `wanted` is the operator's choice of the data. */
+  readonly blocked: string | null;
+  /** A replica has acknowledged writes that the primary lacks, so only the operator may choose the next one. */
+  readonly disputed: boolean;
+  readonly timeouts: Timeouts | null;
+  /** By how many seconds the standby is behind with applying what it has received. */
+  readonly lag: number;
+  /** What the last requested switchover waits for, or why it was given up. */
+  readonly obstacle: string | null;
+  /** On Galera: `idle` when nothing is being written beyond `position`, and `final` when the writer has stopped there cleanly. */
+  readonly activity: 'busy' | 'idle' | 'final';
 }
 
 /** As stores keep it. */
-export const leaseSchema: z.ZodType<Lease> = z.object({
+const leaseSchema: z.ZodType<Lease> = z.object({
   version: z.int(),
   epoch: z.int(),
   primary: z.string().nullable(),
@@ -48,9 +60,25 @@ export const leaseSchema: z.ZodType<Lease> = z.object({
   alone: z.boolean().default(false),
   position: z.string().nullable().default(null),
   topology: z.enum(['replication', 'galera']).nullable().default(null),
+  blocked: z.string().nullable().default(null),
+  disputed: z.boolean().default(false),
+  timeouts: z.object({ base: z.number(), current: z.number(), failovers: z.int() }).nullable().default(null),
+  lag: z.number().default(0),
+  obstacle: z.string().nullable().default(null),
+  activity: z.enum(['busy', 'idle', 'final']).default('busy'),
 });
 
-export type LeaseChange = Partial<Omit<Lease, 'version'>>;
+/** Only the restore of a lost lease names a version. Otherwise the store counts it up. */
+export type LeaseChange = Partial<Lease>;
+
+/** A corrupt lease proves nothing, so it counts as a lost one. */
+export function parseLease(text: string): Lease {
+  try {
+    return leaseSchema.parse(JSON.parse(text));
+  } catch {
+    return NO_LEASE;
+  }
+}
 
 /** Before there was any. */
 export const NO_LEASE: Lease = {
@@ -65,7 +93,32 @@ export const NO_LEASE: Lease = {
   alone: false,
   position: null,
   topology: null,
+  blocked: null,
+  disputed: false,
+  timeouts: null,
+  lag: 0,
+  obstacle: null,
+  activity: 'busy',
 };
+
+/** The change by which a member becomes the primary. */
+export function claimOf(primary: string, epoch: number): LeaseChange {
+  const cleared = {
+    standby: null,
+    wanted: null,
+    blocked: null,
+    disputed: false,
+    lag: 0,
+    obstacle: null,
+    activity: 'busy',
+  } as const;
+  return { primary, epoch, state: 'promoting', ...cleared };
+}
+
+/** Whether the primary is about to begin a new history, and has not taken a write in it yet. */
+export function isOpening({ state, position, alone }: Lease): boolean {
+  return state === 'promoting' && position === null && alone;
+}
 
 /** How the servers copy each other; null before the first primary. Earlier versions did not tell: then a position says it. */
 export function topologyOf({ topology, primary, position }: Lease): SeveralServers | null {
@@ -76,12 +129,14 @@ export function topologyOf({ topology, primary, position }: Lease): SeveralServe
 
 /** Whether anything happened between the two that shows that the primary is at work. */
 export function showsLife(before: Lease, after: Lease): boolean {
-  const { primary, epoch, renewals, state, standby } = before;
+  const { primary, epoch, renewals, state, standby, position, timeouts } = before;
   return (
     primary !== after.primary ||
     epoch !== after.epoch ||
     renewals !== after.renewals ||
     state !== after.state ||
+    position !== after.position ||
+    timeouts?.current !== after.timeouts?.current ||
     standby?.id !== after.standby?.id ||
     standby?.life !== after.standby?.life
   );

@@ -1,6 +1,7 @@
 /** What a member of a replicated database is given, and what its duties share. */
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
+import type { DataReport } from '../recovery/data-report.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { ServerSession } from './server-session.ts';
 
@@ -44,6 +45,8 @@ export interface MemberState {
   readonly warnings?: readonly string[] | undefined;
   /** The machine that it runs on, where there are several. */
   readonly node?: string | undefined;
+  /** A member of an earlier release does not report it. */
+  readonly data?: DataReport | undefined;
   /** Of a member of a Galera cluster. */
   readonly galera?: GaleraState | undefined;
   /** How it copies the others now, and how it is to. */
@@ -71,7 +74,11 @@ export interface GaleraState {
 export interface Tending {
   /** Whether connections for writes belong here. */
   readonly takesWrites: boolean;
+  /** Whether its data is proven, so that other members may clone it. */
+  readonly mayDonate: boolean;
   state(): Promise<MemberState>;
+  /** Called after `run`, when the server is about to be stopped cleanly. */
+  prepareStop?(): Promise<void>;
   /** Works until the signal is aborted; the server runs on then. */
   run(signal: AbortSignal): Promise<void>;
 }
@@ -79,8 +86,8 @@ export interface Tending {
 /** The server of this member, whoever runs it. */
 export interface MemberServer {
   /**
-   * Resolves when it answers. As a replica it takes back what nobody has acknowledged; writes of its own it refuses until it is
-   * told otherwise. @param life by which the others know this start
+   * Resolves when it responds, read-only and with the accounts of the other members locked. As a replica it discards the transactions at
+   * the end of its binary log that nobody has acknowledged, and as a primary it keeps them. @param life by which the others know this start
    */
   start(as: 'primary' | 'replica', life: string): Promise<void>;
   /** Resolves when the one that was started last has ended. */
@@ -91,16 +98,18 @@ export interface MemberServer {
   connect(account: Account, timeout: number): Promise<ServerSession>;
   /** Adds what it had received and not applied when it ended. @throws when that is not whole */
   replay(server: ServerSession): Promise<void>;
-  /** Whether it has data that belongs to this history; otherwise another member's has to be copied first. */
-  hasDataOf(history: string | null): Promise<boolean>;
-  /** It has been a member before. */
-  hasHistory(): Promise<boolean>;
+  /** What is known of its data without a running server. */
+  describe(): Promise<DataReport>;
+  /** Why it cannot start as a replica although its data is intact. */
+  readonly obstacle: string | undefined;
+  /** The corruption that was found so far does not count any more, because no other member has better data. */
+  acceptDamage(): void;
   /** Its disk is not full. */
   hasRoom(): Promise<boolean>;
-  /** From now on its data belongs to this one. */
-  noteHistory(history: string | null): Promise<void>;
-  /** Replaces the data by a copy of another member's. */
-  copyFrom(member: MemberAddress): Promise<void>;
+  /** Stamps the data with the history that it belongs to from now on, and with the epoch. */
+  noteHistory(history: string | null, epoch: number): Promise<void>;
+  /** Replaces the data by a clone of another member's. The former data is kept, unless the donor is known to have all of it. */
+  copyFrom(member: MemberAddress, former: { readonly isRedundant: boolean }): Promise<void>;
 }
 
 export interface MemberParts {
@@ -108,8 +117,8 @@ export interface MemberParts {
   readonly node?: string | undefined;
   /** Writes that no replica can acknowledge are made all the same. */
   readonly writesAlone: boolean;
-  /** It is the primary where there was none before. */
-  readonly isFirst: boolean;
+  /** Ids of all members, in the order that gives each its `server_id`. */
+  readonly order: readonly string[];
   readonly others: readonly MemberAddress[];
   readonly admin: Account;
   /** Writes rows that show that the standby still acknowledges. */
@@ -120,8 +129,12 @@ export interface MemberParts {
   readonly upstream: (member: MemberAddress) => Promise<Upstream>;
   readonly server: MemberServer;
   readonly keeper: LeaseKeeper;
-  /** Undefined when it does not answer in time. */
+  /** Undefined when its agent does not respond in time. */
+  readonly inspect: (member: MemberAddress) => Promise<MemberState | undefined>;
+  /** The same, and also undefined when it has no server. */
   readonly ask: (member: MemberAddress) => Promise<MemberState | undefined>;
+  /** The last GTID of each writer that a member's server has. @throws when it does not respond */
+  readonly logged: (member: MemberAddress) => Promise<string>;
   /** Whether a member's server has ended for certain, where that can be seen. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
   /** Resolves when no proxy leads anybody here for writes any more, once this member has stopped taking them. */

@@ -1,6 +1,6 @@
 /** What a member asks of its own server and tells it, as a primary and as a replica. */
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
-import { placeOf, type Upstream } from './member-parts.ts';
+import { placeOf, type MemberParts, type Upstream } from './member-parts.ts';
 import type { ServerSession, Row } from './server-session.ts';
 import { sequenceOf } from './gtid.ts';
 
@@ -97,6 +97,11 @@ export async function open(server: ServerSession, { alone }: { readonly alone: b
   );
 }
 
+/** The accounts with which the members read each other's binary logs. */
+export function replicaAccounts({ order, replica }: MemberParts): string[] {
+  return order.map((id) => replica(id).user);
+}
+
 /** Which of the accounts of other members may connect. It is written nowhere else, so it never waits for an acknowledgement. */
 export async function allowOnly(
   server: ServerSession,
@@ -168,4 +173,10 @@ async function processes(server: ServerSession, condition: string): Promise<read
 /** How many transactions its log of writes has. */
 export async function written(server: ServerSession): Promise<number> {
   return sequenceOf(await server.text('@@gtid_binlog_pos'));
+}
+
+/** The GTID of its last transaction. A fresh clone has no binary log yet. */
+export async function appliedPosition(server: ServerSession): Promise<string> {
+  const logged = await server.text('@@GLOBAL.gtid_binlog_pos');
+  return logged === '' ? server.text('@@GLOBAL.gtid_slave_pos') : logged;
 }

@@ -1,47 +1,52 @@
 /**
  * One member of a replicated database, beside its server. Members decide among themselves, by the lease; nobody else has to be
- * there. What always holds: an acknowledged write is at the primary and at the one member that may be promoted, and a
- * server whose right to take writes may have ended does not run.
+ * there. What always holds: an acknowledged write is at the primary and at the standby, and a server that has restarted stays read-only
+ * and serves no other member until its data has been compared with the lease and with theirs.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { OperationError } from '../../app/failure.ts';
+import { messageOf } from '../../app/failure.ts';
 import { restartDelay } from '../../scaling/backoff.ts';
+import { GALERA, type DataReport } from '../recovery/data-report.ts';
+import { CloneDuty } from './clone-duty.ts';
+import { ElectionDuty } from './election-duty.ts';
 import { beat } from './heartbeat.ts';
-import type { Lease } from './lease.ts';
-import { LEASE_TIMING } from './lease-keeper.ts';
-import type { MemberParts, MemberState, Running } from './member-parts.ts';
-import { allowOnly, open, replicaStatus } from './member-server.ts';
+import { isOpening, type Lease } from './lease.ts';
+import type { MemberParts, MemberState, Running, Tending } from './member-parts.ts';
+import { allowOnly, appliedPosition, open, replicaAccounts } from './member-server.ts';
 import { PrimaryDuty } from './primary-duty.ts';
+import { PrimaryReport } from './primary-report.ts';
 import { ReplicaDuty } from './replica-duty.ts';
 
 /** In ms. */
 const TIMING = {
-  fence: 20,
   renewal: 300,
   round: 20,
-  /** A primary whose server answers nothing for so long is of no use to anybody. */
+  /** A primary whose server does not respond for this long is replaced, if a standby is there. */
   hang: 3_000,
-  /** A former primary that nobody takes over from goes on itself; later where it still runs, since then the next one applies. */
-  resume: 4_000,
-  resumeRunning: 15_000,
+  /** How long a member without a server waits for a failover to finish, before it starts the server for an election. */
+  failover: 4_000,
+  /** Between the beginnings of two clones, when the first one fails. */
+  clone: 1_000,
   answer: 30_000,
 } as const;
 
-const LOST =
-  'it is not known any more which server has the latest data. Name it: holdfast database switchover --to ID';
-
-export class Member {
+export class Member implements Tending {
   readonly #parts: MemberParts;
   readonly #primary: PrimaryDuty;
   readonly #replica: ReplicaDuty;
+  readonly #election: ElectionDuty;
+  readonly #clone: CloneDuty;
   #running: Running | undefined;
   #killed: Running | undefined;
-  #role: MemberState['role'] = 'down';
   /** It takes writes. */
   #isOpen = false;
+  /** The epoch that this member has claimed, or tried to, with the data that it has now. */
+  #claimed: number | undefined;
   #downSince = 0;
-  #lastRound = 0;
+  /** For how long the current round has lasted, not counting time in which the agent itself did not run; ms. */
+  #stuckFor = 0;
+  #hasHung = false;
   #failures = 0;
   #startsAt = 0;
   #problem: string | undefined;
@@ -49,48 +54,72 @@ export class Member {
   constructor(parts: MemberParts) {
     this.#parts = parts;
     this.#primary = new PrimaryDuty(parts);
-    this.#replica = new ReplicaDuty(parts, LEASE_TIMING.expiry);
+    this.#replica = new ReplicaDuty(parts);
+    this.#election = new ElectionDuty(parts, () => this.state());
+    this.#clone = new CloneDuty(parts);
   }
 
-  /** Whether connections for writes belong here. */
+  /**
+   * Whether connections for writes belong here. This is the fence: a primary whose lease has expired gets no connections, and no write
+   * is acknowledged once its standby has stopped listening. Without a standby nobody can have taken over.
+   */
   get takesWrites(): boolean {
-    const { keeper, server } = this.#parts;
-    if (this.#primary.isClosed) return false;
-    return this.#isOpen && server.isRunning && keeper.held !== undefined && keeper.validFor > 0;
+    return this.#mayServe && !this.#primary.isClosed;
+  }
+
+  get #mayServe(): boolean {
+    const { keeper } = this.#parts;
+    return this.#isPrimary && (keeper.validFor > 0 || !keeper.hasStandby);
+  }
+
+  get #isPrimary(): boolean {
+    const { keeper, server, self } = this.#parts;
+    const { lease, held } = keeper;
+    return this.#isOpen && server.isRunning && lease?.primary === self.id && lease.epoch === held;
+  }
+
+  get mayDonate(): boolean {
+    const { lease } = this.#parts.keeper;
+    return this.#isPrimary || (this.#running !== undefined && lease?.standby?.life === this.#running.life);
   }
 
   async state(): Promise<MemberState> {
-    const { life, session } = this.#running ?? {};
-    const problem = this.#problem ?? this.#replica.problem;
-    const gtid = await session?.text('@@GLOBAL.gtid_binlog_pos').catch(() => undefined);
-    const about = { role: this.#role, life, problem, gtid, node: this.#parts.node };
-    if (this.#role !== 'replica' || session === undefined) return about;
-    const status = await replicaStatus(session).catch(() => undefined);
-    if (status === undefined) return about;
-    const { follows, receives, applies, received, behind } = status;
-    return { ...about, follows, receives, applies, received, behind };
+    const { node, server } = this.#parts;
+    const running = server.isRunning ? this.#running : undefined;
+    const stored = await server.describe();
+    const problem = this.#problem ?? this.#election.problem ?? this.#clone.problem ?? this.#replica.problem;
+    if (running === undefined) return { role: 'down', problem, node, data: this.#withoutServer(stored) };
+    const { session, life } = running;
+    const gtid = await appliedPosition(session).catch(() => undefined);
+    const about = { life, problem, gtid, node };
+    // A fenced primary may have been replaced or may go on, so it has neither a role nor a final position.
+    if (this.#isOpen && !this.#mayServe) return { ...about, role: 'down', data: stored };
+    if (this.#isOpen) return { ...about, role: 'primary', data: { ...stored, position: gtid } };
+    const { data, ...replicating } = await this.#replica.state(session, gtid);
+    return { ...about, ...replicating, role: 'replica', data: { ...stored, ...data } };
+  }
+
+  #withoutServer(stored: DataReport): DataReport {
+    return canStartOn(stored) ? stored : { ...stored, position: null };
   }
 
   /** Works until the signal is aborted; the server runs on then. */
   async run(signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#parts;
     this.#downSince = clock();
-    const fence = setInterval(() => this.#fence(), TIMING.fence);
+    const serving = (): Running | undefined => (this.#isPrimary ? this.#running : undefined);
     const others = [
       keeper.follow(signal),
       this.#renew(signal),
       beat(this.#parts, () => this.#isOpen, signal),
+      new PrimaryReport(this.#parts).run(serving, signal),
     ];
-    try {
-      while (!signal.aborted) {
-        this.#lastRound = clock();
-        await this.#round().catch((error: unknown) => this.#failed(error));
-        await delay(TIMING.round, undefined, { signal }).catch(() => undefined);
-      }
-      await Promise.all(others);
-    } finally {
-      clearInterval(fence);
+    while (!signal.aborted) {
+      this.#stuckFor = 0;
+      await this.#round().catch((error: unknown) => this.#failed(error));
+      await delay(keeper.relax(TIMING.round), undefined, { signal }).catch(() => undefined);
     }
+    await Promise.all(others);
   }
 
   async #round(): Promise<void> {
@@ -98,123 +127,158 @@ export class Member {
     const { lease } = keeper;
     if (lease === undefined) return;
     if (this.#running !== undefined && !server.isRunning) this.#ended();
-    if (this.#running === undefined) await this.#begin(lease);
-    else if (this.#role === 'primary') await this.#asPrimary(lease, this.#running);
-    else if (lease.primary === self.id && keeper.silentFor > TIMING.resumeRunning)
-      this.#kill('nobody has taken over from it');
-    else if (await this.#replica.tend(lease, this.#running)) await this.#open(this.#running);
-    else if (this.#replica.isDiverged) await this.#copyAnew(lease);
-    this.#problem = undefined;
+    const isNamed = lease.primary === self.id && lease.state !== 'released';
+    if (this.#isOpen && this.#running !== undefined) await this.#asPrimary(lease, this.#running);
+    else if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
+    else if (isNamed && !isOpening(lease)) await this.#release(lease);
+    else if (this.#running === undefined) await this.#begin(lease);
+    else await this.#asReplica(lease, this.#running);
+    if (this.#parts.clock() >= this.#startsAt) this.#problem = undefined;
   }
 
   async #asPrimary(lease: Lease, running: Running): Promise<void> {
-    const { keeper, self } = this.#parts;
-    if (!this.#isOpen) return;
-    if (keeper.held === undefined) return this.#kill('it has no right to take writes any more');
-    // It is what was asked for: later the same wish would move it back there.
+    const { keeper, self, server } = this.#parts;
+    if (!this.#isPrimary) return this.#kill('it does not hold the lease any more');
+    const { damage } = await server.describe();
+    if (damage !== undefined && lease.standby !== null) return this.#kill(`its data is corrupt (${damage})`);
+    // The request is fulfilled. If it stayed, it would move the primary back here after the next failover.
     if (lease.wanted === self.id) await keeper.change({ wanted: null }, lease);
-    const isAsked = lease.wanted !== null && lease.wanted !== self.id;
+    const isAsked = lease.wanted !== null && lease.wanted !== self.id && lease.blocked === null;
     if (isAsked && (await this.#primary.handOver(lease, running))) {
       this.#isOpen = false;
-      this.#role = 'replica';
+      this.#claimed = undefined;
       this.#replica.begin({ hasAll: true });
     } else await this.#primary.tend(lease, running);
   }
 
-  /** There is no server of this member. */
-  async #begin(lease: Lease): Promise<void> {
-    const { self, keeper, clock } = this.#parts;
-    if (clock() < this.#startsAt) return;
-    if (lease.primary === null) return this.#beginFirst(lease);
-    if (lease.primary !== self.id) return this.#startReplica(lease);
-    // Whoever has everything may take over at once.
-    if (lease.state !== 'released' && lease.standby !== null) {
-      await keeper.change({ state: 'released' }, lease);
-      return;
-    }
-    const isLeft = keeper.silentFor > TIMING.resume && clock() - this.#downSince > TIMING.resume;
-    if (lease.standby === null || isLeft) await this.#goOn(lease);
+  /** The server that the lease means has stopped, so a running standby may take over at once. */
+  async #release(lease: Lease): Promise<void> {
+    const { keeper } = this.#parts;
+    const hung = this.#hasHung
+      ? { timeouts: keeper.timeoutsAfter((lease.timeouts?.failovers ?? 0) + 1) }
+      : {};
+    if (await keeper.change({ state: 'released', ...hung }, lease)) this.#hasHung = false;
   }
 
-  /** There was never a primary, or what said who it was is lost. */
-  async #beginFirst(lease: Lease): Promise<void> {
-    const { self, isFirst, server } = this.#parts;
-    const wasMember = await server.hasHistory();
-    if (lease.wanted === self.id || (isFirst && !wasMember)) await this.#goOn(lease);
-    else if (wasMember) throw new OperationError(LOST);
+  async #asReplica(lease: Lease, running: Running): Promise<void> {
+    const stored = await this.#parts.server.describe();
+    const isOfLease = isOf(lease, stored);
+    if (isOfLease && (await this.#replica.tend(lease, running, stored)))
+      return this.#takeOver(lease, running);
+    const cause = isOfLease ? (stored.damage ?? this.#replica.divergence) : 'it belongs to another database';
+    if (cause !== undefined && (await this.#clone.isDue(cause, lease, running))) {
+      this.#kill('it is about to be re-cloned');
+      await this.#parts.server.ended;
+      this.#ended();
+      await this.#replaceData();
+    } else if (lease.state === 'active' && this.#replica.isReceiving) this.#election.rest();
+    else await this.#elect(lease, running);
+  }
+
+  /** This member is the standby, has applied all that it received, and the primary is gone. */
+  async #takeOver(lease: Lease, running: Running): Promise<void> {
+    this.#claimed = lease.epoch + 1;
+    if (await this.#replica.claim(lease, running)) await this.#openNow();
+  }
+
+  async #elect(lease: Lease, running: Running | undefined): Promise<void> {
+    const { keeper, log } = this.#parts;
+    const won = await this.#election.hold(lease, this.#replica.hasAll);
+    if (won === undefined) return;
+    const position = running && (await this.#replica.drain(running));
+    if (!won.isNew && position === undefined) return;
+    this.#claimed = won.epoch;
+    if (!(await keeper.change({ position: position ?? null, ...won.claim }, lease))) return;
+    log(won.isNew ? 'begins a new history with its data' : `has the newest data, at ${position ?? ''}`);
+    await this.#openNow();
+  }
+
+  /** There is no server of this member. */
+  async #begin(lease: Lease): Promise<void> {
+    const { server, clock } = this.#parts;
+    const stored = await server.describe();
+    const isLed = await this.#election.isLed(lease);
+    if (clock() < this.#startsAt) return;
+    if (isLed) return this.#join(lease, stored);
+    await this.#elect(lease, undefined);
+    const mayStart = this.#running === undefined && canStartOn(stored);
+    if (mayStart && (await this.#isElectionDue(lease))) await this.#start('primary');
+  }
+
+  /** Another member is the primary and has every acknowledged write, so the server may discard what nobody has acknowledged. */
+  async #join(lease: Lease, stored: DataReport): Promise<void> {
+    const cause = isOf(lease, stored)
+      ? (stored.damage ?? this.#parts.server.obstacle)
+      : 'it has no data of this database';
+    if (cause !== undefined && (await this.#clone.isDue(cause, lease))) await this.#replaceData();
+    else if (cause === undefined || (isOf(lease, stored) && this.#clone.problem !== undefined))
+      await this.#start('replica');
   }
 
   /**
-   * Nobody has taken over: what this member has is everything. Until its server has started the standby may still do it, in case
-   * that never happens.
+   * For an election the server keeps every transaction of its binary log, since it may have the only copy. A former primary then needs a
+   * clone if another member wins, so it lets a failover that is under way finish first.
    */
-  async #goOn(lease: Lease): Promise<void> {
-    const { primary, history: before } = lease;
-    const { keeper, self, server } = this.#parts;
-    // The first one goes on as a single server would, until another one has a copy of all its data.
-    const alone = primary === null || lease.alone;
-    const history = primary === null ? randomUUID() : before;
-    const epoch = lease.epoch + 1;
-    const next = { primary: self.id, epoch, state: 'promoting', alone, history } as const;
-    if (!(await keeper.change(next, lease))) return;
-    await server.noteHistory(history);
-    const running = await this.#start('primary');
-    if (await keeper.insist({ standby: null }, { epoch })) await this.#open(running);
-    else server.kill();
+  async #isElectionDue({ state, primary, standby }: Lease): Promise<boolean> {
+    const { keeper, self, others, inspect, clock } = this.#parts;
+    const waited = Math.min(keeper.silentFor, clock() - this.#downSince);
+    if (waited > keeper.stretch(TIMING.failover)) return true;
+    if (state !== 'released') return false;
+    const successor = others.find(({ id }) => id === standby?.id);
+    if (primary !== self.id || successor === undefined) return true;
+    const told = await inspect(successor);
+    return told !== undefined && told.life !== standby?.life;
   }
 
-  async #startReplica(lease: Lease): Promise<void> {
-    const { server, others, withdrawn } = this.#parts;
-    const primary = others.find(({ id }) => id === lease.primary);
-    if (!(await server.hasDataOf(lease.history))) {
-      if (lease.state !== 'active' || primary === undefined) return;
-      await server.copyFrom(primary);
-      await server.noteHistory(lease.history);
-    }
-    await withdrawn();
-    const running = await this.#start('replica');
-    this.#role = 'replica';
-    this.#replica.begin();
-    await this.#replica.vouchAgain(running);
-  }
-
-  async #copyAnew(lease: Lease): Promise<void> {
-    const { server, others, log } = this.#parts;
-    const primary = others.find(({ id }) => id === lease.primary);
-    if (lease.state !== 'active' || primary === undefined) return;
-    log(`its data is not that of the others any more (${this.#replica.problem ?? ''}): it is copied anew`);
-    server.kill();
-    await server.ended;
-    this.#ended();
-    await server.copyFrom(primary);
+  async #replaceData(): Promise<void> {
+    this.#startsAt = this.#parts.clock() + TIMING.clone;
+    await this.#clone.clone();
+    [this.#failures, this.#startsAt] = [0, 0];
   }
 
   async #start(as: 'primary' | 'replica'): Promise<Running> {
-    const { server, admin, self, others, replica, log, clock } = this.#parts;
+    const { server, admin, withdrawn, log, clock } = this.#parts;
     const life = randomUUID().slice(0, 8);
+    // Nobody can have been led to a database that has never existed.
+    if ((await server.describe()).hasData) await withdrawn();
     // One that can't start is tried again later each time.
     this.#failures += 1;
     this.#startsAt = clock() + restartDelay(this.#failures);
     await server.start(as, life);
+    const running = { session: await server.connect(admin, TIMING.answer), life };
     [this.#failures, this.#startsAt] = [0, 0];
-    const session = await server.connect(admin, TIMING.answer);
-    const accounts = [self, ...others].map(({ id }) => replica(id).user);
-    await allowOnly(session, accounts, accounts);
-    log(`its server has started as a ${as}`);
-    this.#running = { session, life };
-    return this.#running;
+    await this.#replica.recover(running);
+    log(`its server has started ${as === 'replica' ? 'as a replica' : 'read-only'}`);
+    this.#running = running;
+    return running;
   }
 
-  async #open(running: Running): Promise<void> {
-    const { keeper, log, clock } = this.#parts;
-    // A start may have taken long.
-    this.#lastRound = clock();
-    this.#role = 'primary';
-    await open(running.session, { alone: keeper.lease?.alone === true });
-    this.#lastRound = clock();
+  async #openNow(): Promise<void> {
+    const { lease } = this.#parts.keeper;
+    if (lease !== undefined && lease.epoch === this.#claimed) await this.#open(lease);
+  }
+
+  /** Every step may be repeated. The data is stamped and the lease has a position before the first write. */
+  async #open(lease: Lease): Promise<void> {
+    const { keeper, server, log } = this.#parts;
+    const { epoch, history, alone } = lease;
+    // The response to its claim may have been lost.
+    if (keeper.held !== epoch && !(await keeper.change({ renewals: lease.renewals + 1 }, lease))) return;
+    const { session } = this.#running ?? (await this.#start('primary'));
+    await server.noteHistory(history, epoch);
+    server.acceptDamage();
+    const hasPosition =
+      lease.position !== null ||
+      (await keeper.insist({ position: await appliedPosition(session) }, { epoch }));
+    if (!hasPosition) return;
+    await open(session, { alone });
+    await allowOnly(session, replicaAccounts(this.#parts), replicaAccounts(this.#parts));
     this.#primary.begin();
+    this.#replica.begin();
+    this.#election.rest();
+    this.#stuckFor = 0;
     this.#isOpen = true;
-    if (await keeper.insist({ state: 'active' }, { epoch: keeper.held ?? 0 })) log('takes writes');
+    if (await keeper.insist({ state: 'active' }, { epoch })) log('takes writes');
   }
 
   #ended(): void {
@@ -222,41 +286,47 @@ export class Member {
     keeper.letGo();
     this.#running?.session.close();
     this.#running = undefined;
+    this.#claimed = undefined;
     this.#isOpen = false;
-    this.#role = 'down';
+    this.#replica.begin();
     this.#downSince = clock();
   }
 
-  /** A primary renews its right by the store as long as no standby does it by acknowledging. */
+  /** A primary renews its lease through the store as long as no standby does it by acknowledging. */
   async #renew(signal: AbortSignal): Promise<void> {
     const { keeper } = this.#parts;
     while (!signal.aborted) {
-      const pause = keeper.held === undefined ? TIMING.round : TIMING.renewal;
-      await delay(pause, undefined, { signal }).catch(() => undefined);
+      await delay(TIMING.renewal, undefined, { signal }).catch(() => undefined);
+      this.#stuckFor += TIMING.renewal;
       const { held, lease } = keeper;
-      if (held !== undefined && lease !== undefined) await this.#keepRight(held, lease);
+      if (held !== undefined && held === this.#claimed && lease !== undefined)
+        await this.#keepLease(held, lease);
     }
   }
 
-  async #keepRight(held: number, lease: Lease): Promise<void> {
-    const { keeper, self, clock } = this.#parts;
+  async #keepLease(held: number, lease: Lease): Promise<void> {
+    const { keeper, self } = this.#parts;
     if (lease.epoch !== held || lease.primary !== self.id) this.#kill('another member is the primary');
-    else if (this.#isOpen && clock() - this.#lastRound > TIMING.hang)
+    else if (await this.#isToBeReplaced(lease)) {
+      this.#hasHung = true;
       this.#kill('it does not answer any more');
-    else if (!this.#isOpen || keeper.validFor < LEASE_TIMING.fence / 2)
+    } else if (!this.#isOpen || keeper.validFor < keeper.term / 2)
       await keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
 
-  /** Where nobody is named who could take over, a server that is late with its renewal does no harm. */
-  #fence(): void {
-    const { held, hasStandby, validFor } = this.#parts.keeper;
-    if (this.#isOpen && held !== undefined && hasStandby && validFor <= 0)
-      this.#kill('its right to take writes was not renewed');
+  /** A primary that hangs is killed only when the standby is there to replace it. */
+  async #isToBeReplaced({ standby }: Lease): Promise<boolean> {
+    const { keeper, others, ask } = this.#parts;
+    const hangs = (): boolean => this.#isOpen && this.#stuckFor > keeper.stretch(TIMING.hang);
+    const successor = others.find(({ id }) => id === standby?.id);
+    if (successor === undefined || !hangs()) return false;
+    return (await ask(successor))?.life === standby?.life && hangs();
   }
 
   #kill(why: string): void {
     const { keeper, server, log } = this.#parts;
     keeper.letGo();
+    this.#claimed = undefined;
     // The end of a process takes a moment.
     if (this.#running !== undefined && this.#killed === this.#running) return;
     this.#killed = this.#running;
@@ -265,21 +335,33 @@ export class Member {
   }
 
   #failed(error: unknown): void {
-    const problem = error instanceof Error ? error.message : String(error);
+    const problem = messageOf(error);
     if (problem !== this.#problem) this.#parts.log(problem);
     this.#problem = problem;
-    void this.#reconnect();
+    if (this.#running !== undefined) return void this.#reconnect(this.#running);
+    // A start has failed, so whatever was claimed for it has to be decided again.
+    this.#parts.server.kill();
+    this.#ended();
   }
 
   /** A connection that has ended does not come back by itself. */
-  async #reconnect(): Promise<void> {
+  async #reconnect(running: Running): Promise<void> {
     const { server, admin } = this.#parts;
-    const running = this.#running;
-    if (running === undefined || !server.isRunning) return;
+    if (!server.isRunning) return;
     running.session.close();
     const session = await server.connect(admin, TIMING.answer).catch(() => undefined);
     if (session === undefined) return;
     if (this.#running === running) this.#running = { ...running, session };
     else session.close();
   }
+}
+
+/** Whether the data belongs to the database that the lease is about. */
+function isOf({ history }: Lease, stored: DataReport): boolean {
+  return stored.hasData && (history === null || stored.history === history);
+}
+
+/** Whether a server could tell a position of this data. Data of a single server or of Galera has none. */
+function canStartOn({ hasData, history, damage }: DataReport): boolean {
+  return hasData && history !== undefined && history !== GALERA && damage === undefined;
 }

@@ -7,8 +7,10 @@ const lease: Lease = { ...NO_LEASE, primary: 'a', state: 'active', epoch: 3 };
 
 test('only with a standby is somebody there to take over', () => {
   assert.deepEqual(outlook('replication', { ...lease, standby: { id: 'b', life: 'x' } }), {
-    sentence: 'If a failed now, b would take over: it has every write that was acknowledged.',
+    sentence:
+      'If a failed now, b would take over: it has every write that was acknowledged. A failover would take about 2 s.',
     isSafe: true,
+    failoverSeconds: 2,
   });
   for (const other of [lease, { ...lease, state: 'promoting' as const }, NO_LEASE, undefined])
     assert.equal(outlook('replication', other).isSafe, false);
@@ -18,4 +20,19 @@ test('without a standby it is said whether writes wait or are made alone', () =>
   assert.match(outlook('replication', lease).sentence, /each write waits until a replica has it/);
   assert.match(outlook('replication', { ...lease, alone: true }).sentence, /made at a alone/);
   assert.doesNotMatch(outlook('galera', lease).sentence, /each write waits/);
+});
+
+test('a failover that would be slow is not safe, and grown timeouts are explained', () => {
+  const standing = { ...lease, standby: { id: 'b', life: 'x' } };
+  const lagging = outlook('replication', standing, 40);
+  assert.deepEqual([lagging.isSafe, lagging.failoverSeconds], [false, 42]);
+  assert.match(lagging.sentence, /slow.*42 s.*40 s behind/);
+  assert.equal(outlook('replication', { ...standing, lag: 40 }).isSafe, false);
+  const grown = outlook('replication', {
+    ...standing,
+    timeouts: { base: 2_000, current: 4_000, failovers: 2 },
+  });
+  assert.match(grown.sentence, /grown from 2 s to 4 s, because 2 failovers in a row have not helped/);
+  const configured = { base: 30_000, current: 30_000, failovers: 0 };
+  assert.ok(outlook('replication', { ...standing, timeouts: configured }).isSafe);
 });

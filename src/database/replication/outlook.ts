@@ -1,13 +1,20 @@
 /** What would happen if the server that takes writes ended now, in a sentence. Pure. */
 import type { Lease } from './lease.ts';
+import { backoffNote, DEFAULT_TIMEOUT } from './timeouts.ts';
 
 export interface Outlook {
   readonly sentence: string;
   /** Another server would go on within seconds, with every acknowledged write. */
   readonly isSafe: boolean;
+  /** How long a failover from an unresponsive primary would take at least. Undefined when no server could take over. */
+  readonly failoverSeconds?: number;
 }
 
-export function outlook(topology: string, lease: Lease | undefined): Outlook {
+/** A failover that takes longer than the configured timeout by more than this is not quick; s. */
+const MOST_EXTRA = 10;
+
+/** @param lag by how many seconds the standby is behind, where that is known better than from the lease */
+export function outlook(topology: string, lease: Lease | undefined, lag = lease?.lag ?? 0): Outlook {
   if (topology === 'external')
     return { sentence: 'The server is your own: what happens when it fails is up to it.', isSafe: true };
   if (lease === undefined)
@@ -15,7 +22,8 @@ export function outlook(topology: string, lease: Lease | undefined): Outlook {
       sentence: 'There is one server: if it fails, everybody waits until it has been started again.',
       isSafe: false,
     };
-  const { primary, standby, state, alone } = lease;
+  const { primary, standby, state, alone, blocked } = lease;
+  if (blocked !== null) return { sentence: `Nobody takes writes. ${blocked}`, isSafe: false };
   if (primary === null)
     return {
       sentence: 'Nobody takes writes: it is not known yet which server has all that were acknowledged.',
@@ -36,8 +44,21 @@ export function outlook(topology: string, lease: Lease | undefined): Outlook {
       isSafe: false,
     };
   }
-  return {
-    sentence: `If ${primary} failed now, ${standby.id} would take over: it has every write that was acknowledged.`,
-    isSafe: true,
-  };
+  const takesOver = `If ${primary} failed now, ${standby.id} would take over: it has every write that was acknowledged.`;
+  return withFailoverTime(takesOver, lease, lag);
+}
+
+function withFailoverTime(takesOver: string, { timeouts }: Lease, lag: number): Outlook {
+  const { base = DEFAULT_TIMEOUT, current = base } = timeouts ?? {};
+  const failoverSeconds = Math.ceil(current / 1_000) + lag;
+  const isSafe = failoverSeconds <= base / 1_000 + MOST_EXTRA;
+  const sentences = [
+    takesOver,
+    isSafe
+      ? `A failover would take about ${failoverSeconds} s.`
+      : `A failover would be slow, and take at least ${failoverSeconds} s.`,
+    lag > MOST_EXTRA / 2 && `The standby is ${lag} s behind with applying them.`,
+    backoffNote(timeouts),
+  ];
+  return { sentence: sentences.filter((one) => typeof one === 'string').join(' '), isSafe, failoverSeconds };
 }

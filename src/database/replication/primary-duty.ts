@@ -18,12 +18,14 @@ import {
   end,
   othersThan,
   readers,
+  replicaAccounts,
   written,
   type Acknowledgements,
 } from './member-server.ts';
+import { SwitchoverGate } from './refuse-writes.ts';
 
-/** In ms. */
-export const PRIMARY_TIMING = {
+/** In ms, at the default failover timeout. They grow with it. */
+const PRIMARY_TIMING = {
   /** A standby that acknowledges nothing for so long, though writes wait, is replaced. */
   stall: 1_500,
   /** A connection that is lost comes back at once, if at all. */
@@ -52,6 +54,7 @@ interface Candidate {
 
 export class PrimaryDuty {
   readonly #parts: MemberParts;
+  readonly #gate: SwitchoverGate;
   #given = -1;
   #givenAt = 0;
   /** When writes last got on, when one was last nudged, and since when the standby is not as it should be. */
@@ -67,6 +70,7 @@ export class PrimaryDuty {
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
+    this.#gate = new SwitchoverGate(parts.keeper, parts.clock);
   }
 
   /** It has just begun to take writes. */
@@ -75,13 +79,17 @@ export class PrimaryDuty {
     this.#nudgedAt = 0;
     this.#lackingSince = undefined;
     this.#askedSince = undefined;
+    this.#gate.reset();
     this.isClosed = false;
     this.#expectedSince = undefined;
   }
 
   async tend(lease: Lease, running: Running): Promise<void> {
     const now = this.#parts.clock();
-    if (lease.wanted === null) this.#askedSince = undefined;
+    if (lease.wanted === null) {
+      this.#askedSince = undefined;
+      this.#gate.reset();
+    }
     const waiting = await acknowledgements(running.session);
     this.#free(waiting, now);
     if (lease.standby === null) {
@@ -90,7 +98,7 @@ export class PrimaryDuty {
     } else if (await this.#lacks(lease.standby, running, now))
       await this.#dismiss(lease, running, 'it does not acknowledge writes');
     // Not even heartbeats get through, though nothing waits: they may be refused.
-    else if (now - this.#givenAt > PRIMARY_TIMING.stall) await this.#endWhenFull();
+    else if (now - this.#givenAt > this.#limit('stall')) await this.#endWhenFull();
   }
 
   /** @returns whether its server was ended */
@@ -111,14 +119,13 @@ export class PrimaryDuty {
     const { keeper, log, others, withdrawn } = this.#parts;
     const { session } = running;
     const member = others.find(({ id }) => id === wanted);
-    if (member === undefined || !(await this.#canFollow(member, lease, running))) return false;
+    if (member === undefined || !(await this.#gate.isClear(session, lease))) return false;
+    if (!(await this.#canFollow(member, lease, running))) return false;
     if (standby !== null && standby.id !== wanted) {
       await this.#dismiss(lease, running, `${member.id} is to follow`);
       this.#expectedSince = this.#parts.clock();
     }
-    if (standby?.id !== wanted) return false;
-    // It waits for the writes under way, and refuses new ones with a certain answer.
-    await session.run('SET GLOBAL read_only = 1');
+    if (standby?.id !== wanted || !(await this.#gate.close(session, lease))) return false;
     this.isClosed = true;
     await withdrawn();
     if (!(await keeper.insist({ state: 'released' }, lease))) return true;
@@ -138,7 +145,7 @@ export class PrimaryDuty {
     const { ask, keeper, log, clock } = this.#parts;
     this.#askedSince ??= clock();
     const waitedFor = clock() - this.#askedSince;
-    const { patience, catchUpFirst } = PRIMARY_TIMING;
+    const [patience, catchUpFirst] = [this.#limit('patience'), this.#limit('catchUpFirst')];
     const state = await ask(member);
     if (state !== undefined) {
       const lacks = (await written(session)) - sequenceOf(state.gtid);
@@ -154,29 +161,26 @@ export class PrimaryDuty {
     if (given !== this.#given || waiting === 0) this.#movedAt = now;
     if (given !== this.#given) this.#givenAt = now;
     this.#given = given;
-    const { nudge: after, nudgeAgain } = PRIMARY_TIMING;
+    const [after, nudgeAgain] = [this.#limit('nudge'), this.#limit('nudgeAgain')];
     if (now - this.#movedAt <= after || replicas === 0 || now - this.#nudgedAt <= nudgeAgain) return;
     this.#nudgedAt = now;
     void nudge(this.#parts);
   }
 
   /** Whether the standby has to be replaced: it is gone, or acknowledges nothing, and somebody else could. */
-  async #lacks(
-    { id, life }: NonNullable<Lease['standby']>,
-    { session }: Running,
-    now: number,
-  ): Promise<boolean> {
+  async #lacks({ life }: NonNullable<Lease['standby']>, { session }: Running, now: number): Promise<boolean> {
     const { others, ask } = this.#parts;
     const stalledFor = now - this.#movedAt;
-    if ((await connectedLives(session)).has(life) && stalledFor < PRIMARY_TIMING.stall) {
+    if ((await connectedLives(session)).has(life) && stalledFor < this.#limit('stall')) {
       this.#lackingSince = undefined;
       return false;
     }
     this.#lackingSince ??= now;
-    if (now - this.#lackingSince < PRIMARY_TIMING.gone) return false;
-    const answers = await Promise.all(others.map(async (member) => ((await ask(member)) ? member.id : '')));
-    const hasAnother = answers.some((answer) => answer !== '' && answer !== id);
-    return hasAnother || stalledFor >= 4 * PRIMARY_TIMING.stall;
+    if (now - this.#lackingSince < this.#limit('gone')) return false;
+    // A standby that has restarted counts as another member, because it has to prove its data again.
+    const states = await Promise.all(others.map(ask));
+    const hasAnother = states.some((state) => state?.life !== undefined && state.life !== life);
+    return hasAnother || stalledFor >= 4 * this.#limit('stall');
   }
 
   /** First nobody is named any more, then others may acknowledge: whoever is named has everything. */
@@ -210,7 +214,7 @@ export class PrimaryDuty {
   /** Nobody is named who could take over, so nothing that is written now can be lost by that. */
   async #writeAlone(lease: Lease, { waiting }: Acknowledgements, { session }: Running): Promise<void> {
     const { keeper, writesAlone, clock, log } = this.#parts;
-    const isStuck = waiting > 0 && clock() - this.#movedAt > PRIMARY_TIMING.alone;
+    const isStuck = waiting > 0 && clock() - this.#movedAt > this.#limit('alone');
     if (!writesAlone || !isStuck || keeper.hasStandby || lease.alone) return;
     if (!(await keeper.change({ alone: true }, lease))) return;
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
@@ -226,18 +230,18 @@ export class PrimaryDuty {
       const connections = await connectionsOf(session, others);
       if (connections.length === 0) return;
       await end(session, connections);
-      await delay(POLL);
+      await delay(this.#parts.keeper.relax(POLL));
     }
   }
 
   async #hasEverything({ member, state }: Candidate, everything: number): Promise<boolean> {
     const { clock, ask } = this.#parts;
     const since = clock();
-    while (clock() - since < PRIMARY_TIMING.catchUp) {
+    while (clock() - since < this.#limit('catchUp')) {
       const now = await ask(member);
       if (now === undefined || now.life !== state.life) return false;
       if (sequenceOf(now.received) >= everything) return true;
-      await delay(POLL);
+      await delay(this.#parts.keeper.relax(POLL));
     }
     return false;
   }
@@ -245,7 +249,7 @@ export class PrimaryDuty {
   async #appoint({ member, state }: Candidate, epoch: number): Promise<void> {
     const { keeper, log } = this.#parts;
     const standby = { id: member.id, life: state.life ?? '' };
-    if (await keeper.insist({ standby }, { epoch })) log(`${member.id} is the standby`);
+    if (await keeper.insist({ standby, lag: 0 }, { epoch })) log(`${member.id} is the standby`);
     this.begin();
   }
 
@@ -282,14 +286,17 @@ export class PrimaryDuty {
     const { lease } = keeper;
     const { wanted = null } = lease ?? {};
     if (this.#expectedSince === undefined || lease === undefined || wanted === null) return false;
-    if (clock() - this.#expectedSince < PRIMARY_TIMING.patience) return true;
+    if (clock() - this.#expectedSince < this.#limit('patience')) return true;
     if (await keeper.change({ wanted: null }, lease)) log(`can't hand over to ${wanted}: it does not follow`);
     return false;
   }
 
+  #limit(name: keyof typeof PRIMARY_TIMING): number {
+    return this.#parts.keeper.stretch(PRIMARY_TIMING[name]);
+  }
+
   #accounts(): string[] {
-    const { others, self, replica } = this.#parts;
-    return [self, ...others].map(({ id }) => replica(id).user);
+    return replicaAccounts(this.#parts);
   }
 
   #ownAccounts(): string[] {

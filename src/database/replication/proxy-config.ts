@@ -4,6 +4,7 @@
  */
 import { address, quoted, token } from '../../routing/router/config/haproxy-words.ts';
 import type { MemberAddress } from './member-parts.ts';
+import { DEFAULT_TIMEOUT } from './timeouts.ts';
 
 export interface ProxySpec {
   /** Where it listens. */
@@ -23,13 +24,22 @@ const MOST_BEHIND = 10;
 /** The backends, each with all servers. */
 const BACKENDS = ['primary', 'replicas'] as const;
 
+/** So many health checks in a row have to fail, so that one lost packet cuts no connection. */
+export const FALL = 2;
+
+/** All of them together take less than the time after which another member may take over; ms. */
+export function checkTimeout(failoverTimeout: number): number {
+  return Math.round((0.7 * failoverTimeout) / FALL);
+}
+
 /**
- * An agent that does not answer for a second is none: less than the time after which another member may take over.
+ * A proxy that has been frozen learns of a new primary before the checks of the old one have timed out. It refuses connections until
+ * then, so that nobody writes at the new primary while others still read at the old one.
  * As long as no replica can be read from, reads go to the primary.
  * @param statesFile has what `firstStates` says
  */
 export function proxyConfig(spec: ProxySpec, statesFile: string): string {
-  const { host, writePort, readPort, members, socket } = spec;
+  const { host, writePort, readPort, members, socket, failoverTimeout = DEFAULT_TIMEOUT } = spec;
   const isTold = socket !== undefined;
   const servers = members.map(
     // HAProxy takes another address only of the kind that it has.
@@ -51,12 +61,13 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  option srvtcpka',
     '  retries 3',
     '  timeout connect 1s',
-    '  timeout check 1s',
+    `  timeout check ${checkTimeout(failoverTimeout)}ms`,
     '  timeout client 8h',
     '  timeout server 8h',
-    '  default-server inter 200ms fastinter 50ms downinter 50ms fall 1 rise 1 on-marked-down shutdown-sessions',
+    `  default-server inter 200ms fastinter 20ms downinter 20ms fall ${FALL} rise 1 on-marked-down shutdown-sessions`,
     'frontend writes',
     `  bind ${address(host, writePort)}`,
+    '  tcp-request connection reject if { nbsrv(primary) gt 1 }',
     '  default_backend primary',
     'frontend reads',
     `  bind ${address(host, readPort)}`,
@@ -64,12 +75,17 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  default_backend primary',
     'backend primary',
     ...asked('/primary'),
+    '  http-check send-state',
     // An agent of an earlier version, which gives another server a copy, keeps the connections that it has.
     '  http-check disable-on-404',
     ...servers,
     'backend replicas',
     '  balance leastconn',
+    // A replica may be behind anyway, so a slow agent is no reason to cut its queries.
+    `  timeout check ${failoverTimeout}ms`,
+    '  default-server inter 500ms fastinter 200ms downinter 500ms',
     ...asked(`/replica?behind=${MOST_BEHIND}`),
+    '  http-check disable-on-404',
     ...servers,
     '',
   ].join('\n');

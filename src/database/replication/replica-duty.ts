@@ -1,13 +1,25 @@
 /** What a replica does: it follows whoever it has to, and becomes the primary when it is named and the primary has ended. */
 import { isDeepStrictEqual } from 'node:util';
 import { tolerateMemoryTable } from '../tables/memory-tables.ts';
+import type { DataReport } from '../recovery/data-report.ts';
+import { ApplyLag } from './apply-lag.ts';
 import { sequenceOf } from './gtid.ts';
-import { upstreamOf, type Lease } from './lease.ts';
-import { placeOf, type MemberParts, type Running, type Upstream } from './member-parts.ts';
+import { claimOf, upstreamOf, type Lease } from './lease.ts';
 import {
+  placeOf,
+  type MemberAddress,
+  type MemberParts,
+  type MemberState,
+  type Running,
+  type Upstream,
+} from './member-parts.ts';
+import {
+  allowOnly,
+  appliedPosition,
   ask,
   follow,
   hasAnswered,
+  replicaAccounts,
   replicaStatus,
   turnTo,
   written,
@@ -30,11 +42,16 @@ const TRY_AGAIN = 500;
 const CALM = 10_000;
 /** Looks at what the server says of itself at each of so many rounds only. */
 const LOOK_EVERY = 4;
+/** Between two requests for the lag of the standby, which the other replicas add to their own; ms. */
+const LAG_INTERVAL = 1_000;
 const STOPPED = 'its SQL thread has stopped';
+
+type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'received' | 'behind'> & {
+  readonly data: Pick<DataReport, 'position' | 'hasAll' | 'lacksRelayLog'>;
+};
 
 export class ReplicaDuty {
   readonly #parts: MemberParts;
-  readonly #expiry: number;
   #follows: string | undefined;
   /** How it was last told to. */
   #upstream: Upstream | undefined;
@@ -51,53 +68,84 @@ export class ReplicaDuty {
   /** Of one trouble with applying. */
   #tries = 0;
   #triedAt = 0;
-  /** The copy of the data can't go on from where it is. */
-  isDiverged = false;
+  /** The error with which its upstream has refused it, until a second try confirms it. */
+  #refusal: string | undefined;
+  #lag = new ApplyLag();
+  #upstreamLag = { seconds: 0, at: -Infinity };
+  /** The relay log of the server's last run could not be applied. */
+  #lacksRelayLog = false;
+  /** Its server was the primary and has switched over, so it has every acknowledged write until another member takes writes. */
+  hasAll = false;
+  isReceiving = false;
+  /** Why it cannot go on replicating with the data that it has. */
+  divergence: string | undefined;
   problem: string | undefined;
 
-  /** @param expiry after which silence the lease of a primary has ended; ms */
-  constructor(parts: MemberParts, expiry: number) {
+  constructor(parts: MemberParts) {
     this.#parts = parts;
-    this.#expiry = expiry;
   }
 
-  /** @param hasAll its server has handed over; otherwise it has just been started */
+  /** @param hasAll its server has switched over; otherwise nothing is known of it yet */
   begin({ hasAll = false } = {}): void {
+    this.hasAll = hasAll;
     this.#mayLack = !hasAll;
     this.#asking = undefined;
     this.#follows = undefined;
+    this.#refusal = undefined;
     this.#hasStopped = false;
     this.#tries = 0;
-    this.isDiverged = false;
+    this.#lag = new ApplyLag();
+    this.#lacksRelayLog = false;
+    this.isReceiving = false;
+    this.divergence = undefined;
     this.problem = undefined;
   }
 
-  /** @returns whether it has become the primary */
-  async tend(lease: Lease, running: Running): Promise<boolean> {
-    const isNamed = this.#isNamed(lease, running);
-    if (isNamed) await this.#listenFor(lease, running);
-    else this.#hasStopped = false;
-    if (isNamed && (await this.#mayTakeOver(lease))) return this.#takeOver(lease, running);
-    if (lease.state === 'active' && !this.#hasStopped) await this.#follow(lease, running);
-    return false;
+  /** Applies the relay log of a server that has just started. It may hold acknowledged writes, and replication would delete it. */
+  async recover({ session }: Running): Promise<void> {
+    const { server, log } = this.#parts;
+    this.begin();
+    await server.replay(session).catch((error: unknown) => {
+      this.#lacksRelayLog = true;
+      log(`what it had received cannot be applied (${String(error)})`);
+    });
   }
 
-  /**
-   * A standby that was started again has everything that it acknowledged once its relay log is applied, which the server would
-   * delete: then it may be promoted as before.
-   */
-  async vouchAgain(running: Running): Promise<void> {
-    const { self, keeper, server, log } = this.#parts;
-    const { lease } = keeper;
-    if (lease?.standby?.id !== self.id) return;
-    try {
-      await server.replay(running.session);
-    } catch (error) {
-      log(`can't be promoted: what it had received is not whole (${String(error)})`);
-      return;
-    }
-    const standby = { id: self.id, life: running.life };
-    if (await keeper.change({ standby }, lease)) log('is the standby again');
+  /** @param applied the GTID of its last transaction; undefined when the server does not respond */
+  async state(session: Running['session'], applied: string | undefined): Promise<ReplicaState> {
+    const status = await replicaStatus(session).catch(() => null);
+    if (applied === undefined || status === null) return { data: {} };
+    const data = { position: applied, hasAll: this.hasAll, lacksRelayLog: this.#lacksRelayLog };
+    if (status === undefined) return { data };
+    const { follows, receives, applies, received } = status;
+    const lag = this.#lag.note(
+      { received: sequenceOf(received), applied: sequenceOf(applied) },
+      this.#parts.clock(),
+    );
+    const behind =
+      status.behind === undefined ? undefined : Math.max(status.behind, lag) + this.#upstreamLag.seconds;
+    const pending = applies ? { position: received } : { lacksRelayLog: true };
+    // What came while it only asked was acknowledged by nobody.
+    const isPending = this.#asking === undefined && sequenceOf(received) > sequenceOf(applied);
+    return { follows, receives, applies, received, behind, data: { ...data, ...(isPending ? pending : {}) } };
+  }
+
+  /** @returns whether it is the standby and has to take over */
+  async tend(lease: Lease, running: Running, stored: DataReport): Promise<boolean> {
+    const { keeper, server } = this.#parts;
+    const isNamed = this.#isNamed(lease, running);
+    if (isNamed && stored.damage !== undefined && (await this.#resign(stored.damage, lease, running)))
+      return false;
+    if (isNamed) await this.#listenFor(lease, running);
+    else this.#hasStopped = false;
+    if (isNamed && (await this.#mayTakeOver(lease))) return true;
+    // If its claim has taken effect after all, it must not acknowledge anything for the former primary.
+    if (lease.state !== 'active' || this.#hasStopped || keeper.mayHaveClaimed) return false;
+    this.hasAll = false;
+    await this.#follow(lease, running);
+    if (!this.#mayLack && (stored.epoch ?? -1) < lease.epoch)
+      await server.noteHistory(lease.history, lease.epoch);
+    return false;
   }
 
   #isNamed({ standby }: Lease, { life }: Running): boolean {
@@ -107,7 +155,7 @@ export class ReplicaDuty {
   /** Writes that come show that the primary is at work. Before its time is over it is listened to no more, which may take a while. */
   async #listenFor(lease: Lease, { session }: Running): Promise<void> {
     const { clock, keeper } = this.#parts;
-    const halt = Math.max(this.#expiry - 1_100, this.#expiry / 2);
+    const halt = Math.max(keeper.timeout - 1_100, keeper.timeout / 2);
     const since = clock();
     const status = await replicaStatus(session);
     if (status !== undefined && status.received !== this.#received) {
@@ -118,45 +166,54 @@ export class ReplicaDuty {
     else if (lease.state === 'active' && !this.#hasStopped) {
       this.#hasStopped = true;
       this.#follows = undefined;
+      this.isReceiving = false;
       await session.run('STOP SLAVE IO_THREAD');
       this.#received = (await replicaStatus(session))?.received ?? '';
     }
   }
 
   async #mayTakeOver({ state, primary }: Lease): Promise<boolean> {
-    const { keeper, others, hasEnded } = this.#parts;
-    if (state === 'released' || keeper.silentFor > this.#expiry) return true;
+    const { keeper } = this.#parts;
+    return state === 'released' || keeper.silentFor > keeper.timeout || this.#hasEnded(primary);
+  }
+
+  async #hasEnded(primary: string | null): Promise<boolean> {
+    const { others, hasEnded } = this.#parts;
     const before = others.find(({ id }) => id === primary);
     return before !== undefined && (await hasEnded(before));
   }
 
-  /** In this order: whenever it is broken off, whoever has everything is still named. */
-  async #takeOver(lease: Lease, running: Running): Promise<boolean> {
-    const { session } = running;
+  /** In this order: whenever it is broken off, whoever has everything is still named. @returns whether it has the lease */
+  async claim(lease: Lease, running: Running): Promise<boolean> {
     const { keeper, self, log } = this.#parts;
-    await session.run('STOP SLAVE IO_THREAD');
-    // What came while it only asked was acknowledged by nobody.
-    const received = this.#asking === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
-    if (!(await this.#apply(received, session))) {
-      // Both of its threads stand still: to start one would delete what it has received. The former primary has that.
-      if (await this.#resign(STOPPED, lease, running)) this.#follows = undefined;
+    const position = await this.drain(running);
+    if (position === undefined) {
+      // Both of its threads have stopped, and starting one would delete what it has received. The former primary has that.
+      await this.#resign(STOPPED, lease, running);
       return false;
     }
-    const { epoch, primary } = lease;
-    const next = {
-      primary: self.id,
-      epoch: epoch + 1,
-      state: 'promoting',
-      standby: null,
-      alone: false,
-      wanted: null,
-    } as const;
-    if ((await this.#mayTakeOver(keeper.lease ?? lease)) && (await keeper.change(next, lease))) {
-      log(`takes over from ${primary ?? 'nobody'} at ${received}`);
-      return true;
-    }
-    await session.run('START SLAVE IO_THREAD');
-    return false;
+    const { epoch, primary, timeouts, state } = keeper.lease ?? lease;
+    if (epoch !== lease.epoch || !(await this.#mayTakeOver(keeper.lease ?? lease))) return false;
+    const hasTimedOut = state !== 'released' && !(await this.#hasEnded(primary));
+    const backoff = hasTimedOut ? { timeouts: keeper.timeoutsAfter((timeouts?.failovers ?? 0) + 1) } : {};
+    // A primary that has renewed its lease during these requests keeps it.
+    if (hasTimedOut && keeper.silentFor <= keeper.timeout) return false;
+    const isDone = await keeper.change(
+      { ...claimOf(self.id, epoch + 1), alone: false, position, ...backoff },
+      lease,
+    );
+    if (isDone) log(`takes over from ${primary ?? 'nobody'} at ${position}`);
+    return isDone;
+  }
+
+  /** Stops receiving and applies what it has. @returns its position then, or undefined when it never will have applied it */
+  async drain({ session }: Running): Promise<string | undefined> {
+    await session.run('STOP SLAVE IO_THREAD');
+    this.#follows = undefined;
+    this.isReceiving = false;
+    // What came while it only asked was acknowledged by nobody.
+    const received = this.#asking === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
+    return (await this.#apply(received, session)) ? appliedPosition(session) : undefined;
   }
 
   /** @returns false when it never will */
@@ -178,9 +235,13 @@ export class ReplicaDuty {
       if (!(await this.#connect(await this.#parts.upstream(upstream), running))) return;
       this.#follows = placeOf(upstream);
       this.#connectedAt = clock();
+      this.#refusal = undefined;
+      this.divergence = undefined;
       log(`follows ${upstream.id}`);
     }
     if (this.#asking !== undefined && (await hasAnswered(session, this.#asking))) {
+      // Its upstream has its last transaction, so other members may read from it from now on.
+      await allowOnly(session, replicaAccounts(this.#parts), replicaAccounts(this.#parts));
       await follow(session);
       this.#asking = undefined;
       this.#mayLack = false;
@@ -189,7 +250,26 @@ export class ReplicaDuty {
     if (this.#rounds % LOOK_EVERY !== 0) return;
     const status = await replicaStatus(session);
     if (status !== undefined) await this.#mend(status, lease, running);
+    await this.#measureLag(upstream, lease, running, status);
     if (!isDeepStrictEqual(await this.#parts.upstream(upstream), this.#upstream)) this.#follows = undefined;
+  }
+
+  /** Lag is measured whether or not anybody asks, since it counts from when a transaction was first seen. */
+  async #measureLag(
+    upstream: MemberAddress,
+    lease: Lease,
+    { session }: Running,
+    status: ReplicaStatus | undefined,
+  ): Promise<void> {
+    const { ask, clock, keeper } = this.#parts;
+    if (status === undefined || clock() - this.#upstreamLag.at < keeper.relax(LAG_INTERVAL)) return;
+    const applied = sequenceOf(await appliedPosition(session));
+    this.#lag.note({ received: sequenceOf(status.received), applied }, clock());
+    // Once it has caught up, it has again whatever its lost relay log held.
+    if (applied >= sequenceOf(lease.position) && !this.#mayLack && status.behind === 0)
+      this.#lacksRelayLog = false;
+    const seconds = upstream.id === lease.primary ? 0 : ((await ask(upstream))?.behind ?? 0);
+    this.#upstreamLag = { seconds, at: clock() };
   }
 
   /**
@@ -220,13 +300,14 @@ export class ReplicaDuty {
   async #mend(status: ReplicaStatus, lease: Lease, running: Running): Promise<void> {
     const { clock } = this.#parts;
     const { receives, applies, receiveError, applyError } = status;
-    this.problem = problemOf(status);
+    this.problem = this.divergence ?? problemOf(status);
+    this.isReceiving = receives;
     const isAtWork = applies || this.#asking !== undefined;
     if (applyError.code !== 0) await this.#applyAgain(applyError.text, lease, running);
     else if (receives && !isAtWork && (await this.#resign(STOPPED, lease, running)))
       await running.session.run('START SLAVE SQL_THREAD');
     const isBroken = !receives && isAtWork && receiveError.code !== 0;
-    if (isBroken && clock() - this.#connectedAt >= AGAIN)
+    if (isBroken && clock() - this.#connectedAt >= this.#parts.keeper.relax(AGAIN))
       await this.#receiveAgain(receiveError, lease, running);
   }
 
@@ -244,11 +325,11 @@ export class ReplicaDuty {
     if (!(await this.#resign(why, lease, running))) return;
     await tolerateMemoryTable(running.session, why);
     const since = clock() - this.#triedAt;
-    if (since < TRY_AGAIN) return;
+    if (since < TRY_AGAIN || this.divergence !== undefined) return;
     if (since > CALM) this.#tries = 0;
     this.#triedAt = clock();
     this.#tries += 1;
-    if (this.#tries > TRIES) this.isDiverged = true;
+    if (this.#tries > TRIES) this.divergence = why;
     else await running.session.run('START SLAVE SQL_THREAD');
   }
 
@@ -257,12 +338,14 @@ export class ReplicaDuty {
     lease: Lease,
     running: Running,
   ): Promise<void> {
-    if (PASSING.has(code) || (await this.#isAhead(lease, running))) {
+    const mayPass = PASSING.has(code) || (await this.#isAhead(lease, running));
+    // The error may be from before the upstream had its present data, so it counts only when another try repeats it.
+    const refusal = `${code} in epoch ${lease.epoch}`;
+    if (!mayPass && this.#refusal === refusal) this.divergence = `error ${code}: ${text}`;
+    else {
+      this.#refusal = mayPass ? undefined : refusal;
       await running.session.run('STOP SLAVE IO_THREAD', 'START SLAVE IO_THREAD');
       this.#connectedAt = this.#parts.clock();
-    } else {
-      this.problem = text;
-      this.isDiverged = true;
     }
   }
 

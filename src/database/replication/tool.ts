@@ -40,6 +40,17 @@ export async function withLogin<T>(
   }
 }
 
+/** A program has run and failed. */
+export class ToolFailure extends OperationError {
+  /** The end of what it has written to stderr. */
+  readonly said: string;
+
+  constructor(program: string, said: string) {
+    super(`${program} failed: ${said.trim().split('\n').slice(-3).join('; ')}`);
+    this.said = said;
+  }
+}
+
 export interface Tool {
   readonly child: ChildProcess;
   /** Resolves with what it said, when it has ended well. @throws OperationError with that otherwise */
@@ -62,7 +73,7 @@ export function startTool(
   const done = once(child, 'close').then(
     ([code]) => {
       if (code === 0) return said;
-      throw new OperationError(`${program} failed: ${said.trim().split('\n').slice(-3).join('; ')}`);
+      throw new ToolFailure(program, said);
     },
     (cause: unknown) => {
       throw new OperationError(`${program} could not be run`, { cause });

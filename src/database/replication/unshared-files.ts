@@ -78,9 +78,7 @@ export class UnsharedFiles {
       await this.#look();
     } catch (error) {
       signal.throwIfAborted();
-      log(
-        `what only it had can't be saved, and stays in data.replaced until the next copy: ${messageOf(error)}`,
-      );
+      log(`what only it had can't be saved, and stays in data.replaced: ${messageOf(error)}`);
     }
   }
 

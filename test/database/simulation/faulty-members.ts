@@ -1,6 +1,7 @@
 /** Members that are broken in one way each. Each function breaks them for as long as its thread runs. */
 import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
 import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
+import { believeOwnVolume } from '../variants/believing.ts';
 import { SimulatedMariadb } from './simulated-mariadb.ts';
 
 type Break = () => void;
@@ -24,6 +25,7 @@ export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; reado
       },
     }),
   },
+  'a member that believes its volume after a restart': { seed: 1, makeFaulty: believeOwnVolume },
   'a primary that acknowledges alone': {
     seed: 1,
     makeFaulty: replacing(SimulatedMariadb.prototype, 'waitForReplica', {

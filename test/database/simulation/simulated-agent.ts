@@ -1,6 +1,6 @@
 /** A member's agent, with the real decisions, and whatever it reaches. */
 import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
-import { LeaseKeeper, LEASE_TIMING } from '../../../src/database/replication/lease-keeper.ts';
+import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
 import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
 import { Member } from '../../../src/database/replication/member.ts';
 import type {
@@ -9,6 +9,7 @@ import type {
   MemberState,
 } from '../../../src/database/replication/member-parts.ts';
 import type { ServerSession } from '../../../src/database/replication/server-session.ts';
+import { DEFAULT_TIMEOUT } from '../../../src/database/replication/timeouts.ts';
 import type { Random } from '../../support/random.ts';
 import { SimulatedData } from './simulated-data.ts';
 import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
@@ -81,7 +82,7 @@ export class SimulatedAgent {
       self: this.address,
       others: others.map(({ address }) => address),
       writesAlone: false,
-      isFirst: this.number === 1,
+      order: agents.map(({ address }) => address.id),
       admin: account('holdfast'),
       heartbeat: account('holdfast-heartbeat'),
       replica: (id) => account(`holdfast-replica-${id}`),
@@ -95,10 +96,19 @@ export class SimulatedAgent {
         self: this.address.id,
         store: store(this.number),
         clock: () => time.now,
-        timing: LEASE_TIMING,
+        baseTimeout: DEFAULT_TIMEOUT,
         topology: 'replication',
       }),
-      ask: async (member) => agentOf(member)?.answer(this),
+      inspect: async (member) => agentOf(member)?.answer(this),
+      ask: async (member) => {
+        const state = await agentOf(member)?.answer(this);
+        return state?.life === undefined ? undefined : state;
+      },
+      logged: async (member) => {
+        const other = agentOf(member);
+        if ((await other?.answer(this))?.life === undefined) throw new Error(`${member.id} does not respond`);
+        return other?.data.logged ?? '';
+      },
       hasEnded: async (member) => {
         const other = agentOf(member);
         if (other === undefined) return false;
@@ -146,7 +156,9 @@ export class SimulatedAgent {
     const over = async (): Promise<void> => {
       while (own()?.isAlive === true) await pause(time, 5);
     };
+    let damage: string | undefined;
     return {
+      obstacle: undefined,
       get isRunning() {
         return own()?.isAlive === true;
       },
@@ -158,6 +170,7 @@ export class SimulatedAgent {
         // Often sooner than a proxy notices that it was gone.
         await pause(time, 5 + 550 * random.next() ** 3);
         if (dataNow().isFull) throw new Error('ENOSPC: no space left on device');
+        if (dataNow().isCorrupt) throw new Error((damage = 'the data is damaged'));
         this.#startServer(as, life);
       },
       connect: async ({ user }, timeout) => {
@@ -171,19 +184,27 @@ export class SimulatedAgent {
         data.committed = data.log.length;
         data.relay = [];
       },
-      hasDataOf: async (history) => dataNow().isThere && (history === null || dataNow().history === history),
-      hasRoom: async () => !this.data.isFull,
-      hasHistory: async () => dataNow().history !== undefined,
-      noteHistory: async (history) => {
-        if (history !== null) dataNow().history = history;
+      describe: async () => {
+        const { isThere: hasData, history, epoch } = dataNow();
+        return { hasData, history, epoch, damage };
       },
-      copyFrom: (member) => this.#copy(member),
+      acceptDamage: () => (damage = undefined),
+      hasRoom: async () => !this.data.isFull,
+      noteHistory: async (history, epoch) => {
+        if (dataNow().isFull) throw new Error('ENOSPC: no space left on device');
+        if (history !== null) Object.assign(dataNow(), { history, epoch });
+      },
+      copyFrom: async (member) => {
+        await this.#copy(member);
+        damage = undefined;
+      },
     };
   }
 
   #startServer(as: 'primary' | 'replica', life: string): void {
     const { data } = this;
     data.isThere = true;
+    data.locked = new Set(this.#about.agents.map(({ address }) => `holdfast-replica-${address.id}`));
     // What nobody has acknowledged is taken back, or made.
     if (as === 'replica') data.log.length = data.committed;
     else data.committed = data.log.length;
@@ -193,7 +214,7 @@ export class SimulatedAgent {
   async #copy({ id }: MemberAddress): Promise<void> {
     const { time, random, agents, isReached } = this.#about;
     const from = agents.find(({ address }) => address.id === id);
-    const server = from?.server;
+    const server = from !== undefined && from.#member?.mayDonate === true ? from.server : undefined;
     await pause(time, 200 + 1_500 * random.next());
     const isWhole =
       from?.server === server &&
@@ -203,9 +224,8 @@ export class SimulatedAgent {
     if (server === undefined || !isWhole) throw new Error(`${id} gives no copy of its data`);
     // Writes that wait would hold it up.
     server.endWaiting();
-    const { isFull, history } = this.data;
-    if (isFull) throw new Error('ENOSPC: no space left on device');
-    this.data = Object.assign(server.data.copy(), { history });
+    if (this.data.isFull) throw new Error('ENOSPC: no space left on device');
+    this.data = server.data.copy();
   }
 }
 

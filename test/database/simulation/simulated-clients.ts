@@ -1,14 +1,16 @@
 /** Clients of the address for writes, each through a proxy that asks the agents, as HAProxy does. They judge what they are told. */
+import { checkTimeout, FALL } from '../../../src/database/replication/proxy-config.ts';
+import { DEFAULT_TIMEOUT } from '../../../src/database/replication/timeouts.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimulatedAgent } from './simulated-agent.ts';
 import type { Transaction } from './simulated-data.ts';
 import type { Outcome, SimulatedMariadb } from './simulated-mariadb.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
-/** How often a proxy asks an agent that takes writes, and others; and after which silence it does without one. In ms. */
+/** How often a proxy asks an agent that takes writes, and others; and after which silence a health check has failed. In ms. */
 const ASKS = 200;
 const ASKS_OTHERS = 50;
-const SILENCE = 1_000;
+const SILENCE = checkTimeout(DEFAULT_TIMEOUT);
 /** How long a client waits for an answer; ms. */
 const PATIENCE = 2_000;
 
@@ -20,7 +22,7 @@ export class SimulatedClients {
   readonly #time: VirtualTime;
   readonly #random: Random;
   /** The write with the highest number that a client was told is made. */
-  #latest: Transaction | undefined;
+  latest: Transaction | undefined;
   #opening = 0;
   #connections = 0;
 
@@ -48,39 +50,26 @@ export class SimulatedClients {
 
   #watch(proxy: string, agent: SimulatedAgent, up: Set<SimulatedAgent>): void {
     const { world } = this.#time;
-    const again = (): void => {
-      this.#time.after(up.has(agent) ? ASKS : ASKS_OTHERS, ask, world);
+    let failures = 0;
+    const again = (isUp: boolean): void => {
+      failures = isUp ? 0 : failures + 1;
+      if (isUp) up.add(agent);
+      else if (failures >= FALL) up.delete(agent);
+      this.#time.after(isUp ? ASKS : ASKS_OTHERS, ask, world);
     };
     const ask = (): void => {
-      const limit = this.#time.after(
-        SILENCE,
-        () => {
-          limit.isOver = true;
-          up.delete(agent);
-          again();
-        },
-        world,
-      );
+      if (!agent.process.isAlive) return again(false);
+      const end = (isUp: boolean): void => {
+        if (limit.isOver) return;
+        limit.isOver = true;
+        again(isUp);
+      };
+      const limit = this.#time.after(SILENCE, () => end(false), world);
       const answer = (): void => {
         const belongsHere = agent.tell(proxy);
-        this.#time.after(
-          1,
-          () => {
-            if (limit.isOver) return;
-            limit.isOver = true;
-            if (belongsHere) up.add(agent);
-            else up.delete(agent);
-            again();
-          },
-          world,
-        );
+        this.#time.after(1, () => end(belongsHere), world);
       };
-      if (agent.process.isAlive) this.#time.after(1, answer, agent.process);
-      else if (!limit.isOver) {
-        limit.isOver = true;
-        up.delete(agent);
-        again();
-      }
+      this.#time.after(1, answer, agent.process);
     };
     this.#time.after(ASKS_OTHERS * this.#random.next(), ask, world);
   }
@@ -104,7 +93,7 @@ export class SimulatedClients {
 
   #note(made: Transaction): void {
     this.acknowledged += 1;
-    if (made.sequence > (this.#latest?.sequence ?? 0)) this.#latest = made;
+    if (made.sequence > (this.latest?.sequence ?? 0)) this.latest = made;
   }
 
   /** Whoever reads has to see what others were told before. */
@@ -129,7 +118,7 @@ export class SimulatedClients {
       const agent = [...up][Math.floor(this.#random.next() * up.size)];
       const server = agent?.server;
       if (server?.isAlive !== true || agent === undefined) return next();
-      const latest = this.#latest;
+      const latest = this.latest;
       let isOver = false;
       const once = (): void => {
         if (isOver) return;

@@ -1,4 +1,4 @@
-/** What a simulated member has on its disk. It survives whatever ends its server. */
+/** What a simulated member has on its disk. It survives whatever ends its server; storage-faults.ts replaces it. */
 
 /** One transaction, the same object at each server that has it. */
 export interface Transaction {
@@ -22,10 +22,40 @@ export class SimulatedData {
   /** Accounts of other members that may not connect. */
   locked = new Set<string>();
   /** Undefined: it has never been a member. */
-  history: string | null | undefined;
+  history: string | undefined;
+  epoch: number | undefined;
+  /** No server can start on it. */
+  isCorrupt = false;
   /** There is a folder with data. */
   isThere = false;
   isFull = false;
+
+  /** The data of another installation. */
+  static foreign(length: number): SimulatedData {
+    const log = Array.from({ length }, (_, index) => ({ sequence: index + 1, server: 1 }));
+    return Object.assign(new SimulatedData(), {
+      log,
+      committed: log.length,
+      history: 'foreign',
+      epoch: 50,
+      isThere: true,
+    });
+  }
+
+  snapshot(): SimulatedData {
+    const { log, relay, locked } = this;
+    return Object.assign(new SimulatedData(), this, {
+      log: [...log],
+      relay: [...relay],
+      locked: new Set(locked),
+      isFull: false,
+    });
+  }
+
+  /** The last GTID of each writer. */
+  get logged(): string {
+    return [...new Map(this.log.map((one) => [one.server, positionOf(one)])).values()].join(',');
+  }
 
   has(transaction: Transaction): boolean {
     return this.log[transaction.sequence - 1] === transaction && transaction.sequence <= this.committed;

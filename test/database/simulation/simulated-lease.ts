@@ -30,7 +30,7 @@ export class SimulatedLease {
       change: (before, change, signal) =>
         ask(() => {
           const isDone = before.version === this.lease.version;
-          if (isDone) this.change(change);
+          if (isDone) this.replace({ ...before, version: before.version + 1, ...change });
           return { isDone, lease: this.lease };
         }, signal),
       news: () =>
@@ -42,7 +42,11 @@ export class SimulatedLease {
   }
 
   change(change: Partial<Lease>): void {
-    this.lease = { ...this.lease, ...change, version: this.lease.version + 1 };
+    this.replace({ ...this.lease, version: this.lease.version + 1, ...change });
+  }
+
+  replace(lease: Lease): void {
+    this.lease = lease;
     for (const tell of this.#waiting.splice(0)) tell();
   }
 

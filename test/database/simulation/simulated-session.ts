@@ -193,7 +193,8 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
       server.opening = openings += 1;
     }),
   ],
-  [/^SET GLOBAL read_only = 1$/, (server, _, answer) => server.refuseWrites(() => answer([]))],
+  [/WHERE TIME >= 1 /, (_server, _asked, answer) => answer([])],
+  [/ FOR SET GLOBAL read_only = 1$/, (server, _, answer) => server.refuseWrites(() => answer([]))],
   [/^INSERT INTO /, write],
   [/^DELETE FROM /, write],
   [

@@ -18,17 +18,19 @@ export interface Runs {
 export interface Findings {
   readonly acknowledged: number;
   readonly changes: number;
+  readonly storageFaults: number;
   readonly failed?: { readonly seed: number; readonly wrong: readonly string[]; readonly said: string };
 }
 
 async function findingsOf({ firstSeed, count, faults, faulty = '' }: Runs): Promise<Findings> {
   FAULTY[faulty]?.makeFaulty();
-  const sums = { acknowledged: 0, changes: 0 };
+  const sums = { acknowledged: 0, changes: 0, storageFaults: 0 };
   for (let seed = firstSeed; seed < firstSeed + count; seed += 1) {
-    const { wrong, said, acknowledged, changes } = await simulate(seed, faults);
+    const { wrong, said, acknowledged, changes, storageFaults } = await simulate(seed, faults);
     if (wrong.length > 0) return { ...sums, failed: { seed, wrong, said: said() } };
     sums.acknowledged += acknowledged;
     sums.changes += changes;
+    sums.storageFaults += storageFaults;
   }
   return sums;
 }

@@ -27,9 +27,14 @@ async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
 }
 
 test(`${RUNS * FAULTS} faults lose no acknowledged write, show nothing old, and are got over`, async (t) => {
-  const { failed, acknowledged, changes } = await simulated({ firstSeed: FIRST_SEED, count: RUNS });
+  const { failed, acknowledged, changes, storageFaults } = await simulated({
+    firstSeed: FIRST_SEED,
+    count: RUNS,
+  });
   if (failed !== undefined) assert.fail([`seed ${failed.seed}`, ...failed.wrong, failed.said].join('\n'));
   t.diagnostic(`${acknowledged} writes were acknowledged, and the primary changed ${changes} times`);
+  t.diagnostic(`${storageFaults} of the faults struck a volume or the lease`);
+  assert.ok(storageFaults > RUNS, 'volumes have failed');
   assert.ok(changes > 2 * RUNS, 'something has happened');
 });
 

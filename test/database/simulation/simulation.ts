@@ -6,9 +6,11 @@ import { randomFrom, type Random } from '../../support/random.ts';
 import { SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
 import { SimulatedClients } from './simulated-clients.ts';
 import { SimulatedLease } from './simulated-lease.ts';
+import { StorageFaults } from './storage-faults.ts';
 import { VirtualTime, type SimulatedProcess } from '../../simulation/virtual-time.ts';
 
 const MEMBERS = [1, 2, 3];
+const SPOILED = ['volume', 'volume', 'volume', 'lease'] as const;
 /** Between two faults at most, by the run, and how long one lasts; ms. */
 const CALM = [1_000, 3_000, 6_000];
 const LASTS = [50, 500, 1_500, 3_000, 8_000];
@@ -16,12 +18,16 @@ const LASTS = [50, 500, 1_500, 3_000, 8_000];
 const RECOVERS = 90_000;
 /** Until an agent that has ended is started again; ms. */
 const RESTART = 800;
+/** Between two snapshots of the volumes, and until the operator answers a question that does not go away; ms. */
+const SNAPSHOT = 700;
+const OPERATOR = 20_000;
 
 export interface Outcome {
   readonly wrong: readonly string[];
   readonly acknowledged: number;
   /** How often another member became the primary. */
   readonly changes: number;
+  readonly storageFaults: number;
   readonly said: () => string;
 }
 
@@ -38,6 +44,7 @@ class Simulation {
   readonly #lease: SimulatedLease;
   readonly #agents: SimulatedAgent[] = [];
   readonly #clients: SimulatedClients;
+  readonly #storage: StorageFaults;
   /** Pairs of members that don't reach each other. */
   readonly #cut = new Set<string>();
   readonly #said: string[] = [];
@@ -66,11 +73,18 @@ class Simulation {
     };
     for (const number of MEMBERS) this.#agents.push(new SimulatedAgent(number, about));
     this.#clients = new SimulatedClients({ time, random }, this.#agents, 2);
+    this.#storage = new StorageFaults({
+      random,
+      agents: this.#agents,
+      store: this.#lease,
+      latest: () => this.#clients.latest,
+    });
   }
 
   async run(faults: number): Promise<Outcome> {
     const time = this.#time;
     this.#keepStarting();
+    this.#keepWatching();
     const isBroken = (): boolean => this.#clients.wrong.length > 0;
     await time.until(() => this.#isWell() || isBroken() || time.now > RECOVERS);
     let left = faults;
@@ -94,6 +108,7 @@ class Simulation {
       wrong: [...this.#clients.wrong, ...(isBroken() ? [] : this.#judge(time.now > end))],
       acknowledged: this.#clients.acknowledged,
       changes: this.#lease.lease.epoch,
+      storageFaults: this.#storage.count,
       said: () => this.#said.join('\n'),
     };
   }
@@ -106,6 +121,29 @@ class Simulation {
       };
       look();
     }
+  }
+
+  /** Takes snapshots, and plays the operator, who knows which member has all acknowledged writes. */
+  #keepWatching(): void {
+    let blockedSince = 0;
+    const look = (): void => {
+      const { now, world } = this.#time;
+      const { blocked, wanted } = this.#lease.lease;
+      this.#storage.takeSnapshot();
+      if (blocked === null || blocked.includes('may have later writes') || wanted !== null)
+        blockedSince = now;
+      else if (now - blockedSince > OPERATOR) this.#answer(blocked);
+      this.#time.after(SNAPSHOT, look, world);
+    };
+    look();
+  }
+
+  #answer(question: string): void {
+    const { latest } = this.#clients;
+    const best = this.#agents.find(({ data }) => data.log[(latest?.sequence ?? 0) - 1] === latest);
+    if (!this.#storage.mayNeedOperator) this.#clients.wrong.push(`it asks without need: ${question}`);
+    this.#said.push(`${Math.round(this.#time.now)} the operator names ${best?.address.id}`);
+    this.#lease.change({ wanted: best?.address.id ?? null });
   }
 
   /** There is a primary with a standby, and the third follows. */
@@ -182,9 +220,13 @@ class Simulation {
         server.isBusy = true;
         until(() => (server.isBusy = false));
       },
-      'it is to be the primary': () => this.#lease.change({ wanted: agent.address.id }),
+      'it is to be the primary': () => {
+        const { primary, blocked } = this.#lease.lease;
+        if (primary !== null && blocked === null) this.#lease.change({ wanted: agent.address.id });
+      },
     };
-    const kind = random.pick(Object.keys(kinds));
+    const spoiled = random.next() < 0.4 ? this.#storage.inject(agent, random.pick(SPOILED)) : undefined;
+    const kind = spoiled ?? random.pick(Object.keys(kinds));
     this.#said.push(`${Math.round(this.#time.now)} ${agent.address.id}: ${kind}, ${lasts} ms`);
     kinds[kind]?.();
   }

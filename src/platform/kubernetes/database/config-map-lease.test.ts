@@ -18,7 +18,7 @@ class Server {
   next: 'answered' | 'lost' | 'not-sent' = 'answered';
   readonly #listeners = new Set<() => void>();
 
-  lease(self: string): ConfigMapLease {
+  lease(): ConfigMapLease {
     const watched = {
       synced: Promise.resolve(),
       get: () => this.map,
@@ -31,7 +31,7 @@ class Server {
       list: () => Promise.resolve({ items: this.map === undefined ? [] : [this.map], resourceVersion: '' }),
       mergePatch: (_type: unknown, _ref: unknown, patch: Patch) => this.#change(patch),
     } as unknown as ConfigMapLeaseParts['client'];
-    return new ConfigMapLease({ client, watched, namespace: 'shop', name: 'shop-database', self });
+    return new ConfigMapLease({ client, watched, namespace: 'shop', name: 'shop-database' });
   }
 
   /** Somebody removes it, and the controller makes an empty one. */
@@ -61,7 +61,7 @@ function mapOf(version: number, data: Readonly<Record<string, string>>): ConfigM
 
 test('of two members that change the same lease one succeeds, and the other one is told', async () => {
   const server = new Server();
-  const [one, other] = [server.lease('db-0'), server.lease('db-1')];
+  const [one, other] = [server.lease(), server.lease()];
   const before = await one.read(signal);
   const changes = [
     one.change(before, { primary: 'db-0' }, signal),
@@ -81,7 +81,7 @@ test('of two members that change the same lease one succeeds, and the other one 
 test('a change whose answer was lost counts, and one that never arrived is made again', async () => {
   for (const next of ['lost', 'not-sent'] as const) {
     const server = new Server();
-    const member = server.lease('db-0');
+    const member = server.lease();
     const before = await member.read(signal);
     server.next = next;
     const { isDone, lease } = await member.change(before, { primary: 'db-0' }, signal);
@@ -93,12 +93,10 @@ test('a change whose answer was lost counts, and one that never arrived is made 
 
 test('another member telling its address is no change of the lease', async () => {
   const server = new Server();
-  const member = server.lease('db-0');
+  const member = server.lease();
   const before = await member.read(signal);
   const end = new AbortController();
-  const told = server
-    .lease('db-1')
-    .announce({ id: 'db-1', address: '10.0.0.2', hasCertificate: true }, end.signal);
+  const told = server.lease().announce({ id: 'db-1', address: '10.0.0.2', hasCertificate: true }, end.signal);
   const { isDone } = await member.change(before, { primary: 'db-0' }, signal);
   assert.ok(isDone);
   assert.equal(member.addressOf('db-1'), '10.0.0.2');
@@ -107,15 +105,17 @@ test('another member telling its address is no change of the lease', async () =>
   await told;
 });
 
-test('a lease that somebody removed is told again by the primary, and by nobody else', async () => {
+test('a lease that was removed or is corrupt reads as blank, and can be restored with its version', async () => {
   const server = new Server();
-  const [primary, standby] = [server.lease('db-0'), server.lease('db-1')];
-  await primary.change(await primary.read(signal), { primary: 'db-0', epoch: 7 }, signal);
-  for (const member of [primary, standby]) assert.equal((await member.read(signal)).epoch, 7);
+  const member = server.lease();
+  const { lease } = await member.change(await member.read(signal), { primary: 'db-0', epoch: 7 }, signal);
   server.empty();
-  await assert.rejects(standby.read(signal), /until the primary tells it again/);
-  assert.equal((await primary.read(signal)).epoch, 7);
-  assert.equal((await standby.read(signal)).epoch, 7);
+  assert.equal((await member.read(signal)).epoch, 0);
+  server.map = mapOf(9, { lease: '{"version":' });
+  const blank = await member.read(signal);
+  assert.equal(blank.epoch, 0);
+  await member.change(blank, { ...lease, version: 2 }, signal);
+  assert.deepEqual(await server.lease().read(signal), { ...lease, version: 2 });
   server.map = undefined;
-  await assert.rejects(standby.read(signal), /missing/);
+  await assert.rejects(member.read(signal), /missing/);
 });

@@ -6,7 +6,7 @@ import { abortable } from '../../../app/abortable.ts';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OperationError } from '../../../app/failure.ts';
-import { leaseSchema, NO_LEASE, type Lease, type LeaseChange } from '../../../database/replication/lease.ts';
+import { NO_LEASE, parseLease, type Lease, type LeaseChange } from '../../../database/replication/lease.ts';
 import type { LeaseStore } from '../../../database/replication/lease-store.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { isConflict, KubeUnreachable } from '../api/kube-error.ts';
@@ -37,8 +37,6 @@ export interface ConfigMapLeaseParts {
   readonly watched?: WatchedMap;
   readonly namespace: string;
   readonly name: string;
-  /** The member that this is. */
-  readonly self?: string;
 }
 
 /** A member that is there. */
@@ -53,8 +51,8 @@ export class ConfigMapLease implements LeaseStore {
   readonly #parts: ConfigMapLeaseParts;
   /** The last that this process has written or asked for, of which the watch may not have heard yet. */
   #latest: ConfigMap | undefined;
-  /** The last lease that was told here. */
-  #known: Lease = NO_LEASE;
+  /** The highest version that was read or written here. */
+  #version = 0;
   readonly #told = new Map<string, string>();
 
   constructor(parts: ConfigMapLeaseParts) {
@@ -96,9 +94,11 @@ export class ConfigMapLease implements LeaseStore {
     if (watched === undefined) return leaseIn(await this.#ask(signal));
     await abortable(watched.synced, signal);
     const lease = leaseIn(this.#newest());
-    if (lease.version === 0 && this.#known.version > 0) return this.#restore(signal);
-    this.#known = lease;
-    return lease;
+    // The watch may only be late, so a lease that has gone back is confirmed by a request.
+    const isOlder = lease.version < this.#version;
+    const confirmed = isOlder ? leaseIn(await this.#ask(signal)) : lease;
+    this.#version = Math.max(this.#version, confirmed.version);
+    return confirmed;
   }
 
   async change(
@@ -106,7 +106,7 @@ export class ConfigMapLease implements LeaseStore {
     change: LeaseChange,
     signal: AbortSignal,
   ): Promise<{ isDone: boolean; lease: Lease }> {
-    const next: Lease = { ...before, ...change, version: before.version + 1 };
+    const next: Lease = { ...before, version: before.version + 1, ...change };
     const data = { [LEASE]: JSON.stringify(next), [WRITER]: randomUUID() };
     let map = this.#newest();
     if (map === undefined || leaseIn(map).version !== before.version) map = await this.#ask(signal);
@@ -115,7 +115,10 @@ export class ConfigMapLease implements LeaseStore {
       // An answer that was lost may have been a yes.
       if (map?.data?.[WRITER] === data[WRITER]) return { isDone: true, lease };
       if (lease.version !== before.version) return { isDone: false, lease };
-      if (await this.#write(map, data, signal)) return { isDone: true, lease: next };
+      if (await this.#write(map, data, signal)) {
+        this.#version = next.version;
+        return { isDone: true, lease: next };
+      }
       map = await this.#askAgain(signal);
     }
   }
@@ -134,21 +137,6 @@ export class ConfigMapLease implements LeaseStore {
       if (isConflict(error) || error instanceof KubeUnreachable) return false;
       throw error;
     }
-  }
-
-  /** Somebody has removed it, and the controller has made an empty one: the primary alone knows for certain what it was. */
-  async #restore(signal: AbortSignal): Promise<Lease> {
-    const { self } = this.#parts;
-    const known = this.#known;
-    if (known.primary !== self)
-      throw new OperationError('the lease is gone until the primary tells it again');
-    const map = await this.#ask(signal);
-    if (leaseIn(map).version > 0) return leaseIn(map);
-    const { resourceVersion } = map?.metadata ?? {};
-    const lease = { ...known, version: known.version + 1 };
-    const data = { [LEASE]: JSON.stringify(lease) };
-    this.#latest = await this.#patch({ metadata: { resourceVersion }, data }, signal);
-    return lease;
   }
 
   async news(signal: AbortSignal): Promise<void> {
@@ -200,5 +188,5 @@ export class ConfigMapLease implements LeaseStore {
 export function leaseIn(map: ConfigMap | undefined): Lease {
   if (map === undefined) throw new OperationError('the ConfigMap that says who is the primary is missing');
   const text = map.data?.[LEASE];
-  return text === undefined ? NO_LEASE : leaseSchema.parse(JSON.parse(text));
+  return text === undefined ? NO_LEASE : parseLease(text);
 }

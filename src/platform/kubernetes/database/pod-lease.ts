@@ -35,5 +35,5 @@ export async function podLease(
   });
   // What stays open would keep the process from ending.
   void watched.start(signal).then(() => client.close());
-  return new ConfigMapLease({ client, watched, namespace, name, self });
+  return new ConfigMapLease({ client, watched, namespace, name });
 }

@@ -1,0 +1,44 @@
+/** Publishes in the lease that the members cannot decide, which `status` shows and which lets the operator name a member. */
+import type { LeaseKeeper } from '../replication/lease-keeper.ts';
+import type { Lease, LeaseChange } from '../replication/lease.ts';
+import { blockedText, type Reported, type Undecided } from './data-report.ts';
+
+/** How long a state has to last before it is published. A member may just be restarting, and crash recovery takes time; ms. */
+const PATIENCE = { unresponsive: 10_000, starting: 60_000, final: 1_000 } as const;
+
+export class BlockedNotice {
+  readonly #keeper: LeaseKeeper;
+  readonly #clock: () => number;
+  #since: { readonly kind: keyof typeof PATIENCE; readonly at: number } | undefined;
+  /** What this member has published. Members that see different things must not keep overwriting each other. */
+  text: string | undefined;
+
+  constructor(keeper: LeaseKeeper, clock: () => number) {
+    this.#keeper = keeper;
+    this.#clock = clock;
+  }
+
+  clear(): void {
+    this.#since = undefined;
+    this.text = undefined;
+  }
+
+  /** @param more what else changes in the lease */
+  async raise(
+    undecided: Undecided,
+    members: readonly Reported[],
+    lease: Lease,
+    more: LeaseChange = {},
+  ): Promise<void> {
+    const [keeper, kind] = [this.#keeper, undecided.awaited ?? ('final' as const)];
+    if (this.#since?.kind !== kind) this.#since = { kind, at: this.#clock() };
+    // A primary that still writes the lease is only out of this member's reach.
+    const waited = Math.min(this.#clock() - this.#since.at, keeper.silentFor);
+    if (waited < keeper.stretch(PATIENCE[kind])) return;
+    const text = blockedText(undecided, members, lease.history);
+    if (text === this.text && lease.blocked !== null) return;
+    // A switchover that was requested earlier must not count as the operator's answer.
+    const first = lease.blocked === null ? { wanted: null } : {};
+    if (await keeper.change({ blocked: text, ...first, ...more }, lease)) this.text = text;
+  }
+}

@@ -1,0 +1,42 @@
+/** Whose data a database starts from when no member has taken writes under this lease yet, on replication and on Galera. Pure. */
+import type { Lease } from '../replication/lease.ts';
+import { awaiting, type Reported, type Undecided } from './data-report.ts';
+
+/** This member's data begins a new history, and all others clone it. */
+export interface Beginning {
+  readonly kind: 'begin';
+  readonly id: string;
+}
+
+/** The member that the operator has named, which counts only while Holdfast cannot decide by itself. */
+export function chosenByOperator({ primary, blocked, wanted }: Lease): string | undefined {
+  return primary === null || blocked !== null ? (wanted ?? undefined) : undefined;
+}
+
+/** Whether a member has worked under a later lease than this one, which must then have been rolled back. */
+export function isRolledBack({ history, epoch, position }: Lease, members: readonly Reported[]): boolean {
+  return members.some(
+    ({ data }) => (data?.epoch ?? 0) > epoch && (position === null || data?.history === history),
+  );
+}
+
+/**
+ * The lease names the member whose data begins the history, after a change of the topology or an interrupted first start. A blank lease
+ * means the first member. An empty data directory is initialised only when nothing says that the database has existed.
+ * @returns undefined when the lease is blank although there were members before, so that it must have been lost
+ */
+export function firstStart(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
+  const first = members.find(({ id }) => id === lease.primary) ?? members[0];
+  if (first?.data === undefined) return awaiting(members);
+  const { id, data } = first;
+  if (!data.hasData) return initialising(id, members);
+  if (lease.primary === null && data.history !== undefined) return undefined;
+  const why = data.damage ?? (lease.primary === null ? data.recordMismatch : undefined);
+  return why === undefined ? { kind: 'begin', id } : { kind: 'ask', why: `${id}: ${why}` };
+}
+
+function initialising(id: string, members: readonly Reported[]): Beginning | Undecided {
+  const hasExisted = members.some(({ data }) => data?.hasData === true || data?.recordMismatch !== undefined);
+  if (hasExisted) return { kind: 'ask', why: `${id} is empty, but this database has existed before` };
+  return awaiting(members) ?? { kind: 'begin', id };
+}

@@ -1,0 +1,124 @@
+/** When a member's data is replaced by a clone, and from whom. A clone never replaces acknowledged writes that the primary lacks. */
+import { sequenceOf, writerOf } from './gtid.ts';
+import type { Lease } from './lease.ts';
+import type { MemberAddress, MemberParts, Running } from './member-parts.ts';
+import { appliedPosition } from './member-server.ts';
+import { isUnshared } from './unshared.ts';
+
+/** A failure this soon after a clone shows that cloning does not fix it; ms. */
+const FRESH = 600_000;
+/** How long such a member waits before it tries another clone; ms. */
+const RETRY = 3_600_000;
+
+/** The last clone, and the failure that it was to fix. */
+interface Cloned {
+  readonly failure: string;
+  readonly epoch: number;
+  readonly at: number;
+}
+
+export class CloneDuty {
+  readonly #parts: MemberParts;
+  #due: { readonly failure: string | undefined; readonly isRedundant: boolean } | undefined;
+  #last: Cloned | undefined;
+  #refusal: { readonly text: string; readonly at: number; readonly epoch: number } | undefined;
+  /** The last clone from the standby has failed. */
+  #prefersPrimary = false;
+
+  constructor(parts: MemberParts) {
+    this.#parts = parts;
+  }
+
+  get problem(): string | undefined {
+    const { keeper, clock } = this.#parts;
+    const { text, at = 0, epoch } = this.#refusal ?? {};
+    return epoch === keeper.lease?.epoch && clock() - at < RETRY ? text : undefined;
+  }
+
+  /**
+   * @param cause why the data cannot be used
+   * @param running its server, if it has one
+   */
+  async isDue(cause: string, lease: Lease, running?: Running): Promise<boolean> {
+    const { others, ask, server, log } = this.#parts;
+    const primary = others.find(({ id }) => id === lease.primary);
+    if (lease.state !== 'active' || primary === undefined || this.problem !== undefined) return false;
+    const { role, gtid } = (await ask(primary)) ?? {};
+    if (role !== 'primary') return false;
+    const { hasData, history, damage } = await server.describe();
+    const isOwn = hasData && history === lease.history;
+    const standing = isOwn && running !== undefined ? await this.#compare(running, primary, gtid) : undefined;
+    if (standing === 'acknowledged') return this.#dispute(lease);
+    // Errant transactions are new each time, and so is a volume that was emptied or swapped.
+    const failure = isOwn && standing !== 'errant' ? cause.replaceAll(/\d+/g, '') : undefined;
+    if (this.#isInVain(failure, lease)) return this.#refuse(cause, lease);
+    if (isOwn) log(`its data is not that of the others any more (${cause}): it is copied anew`);
+    this.#due = {
+      failure,
+      isRedundant: standing === 'behind' && damage === undefined && cause.includes('1236'),
+    };
+    return true;
+  }
+
+  /** A replica applies only what a primary has sent, and acknowledges it. So the primary must have all but what it wrote itself. */
+  async #compare(
+    { session }: Running,
+    primary: MemberAddress,
+    reached: string | undefined,
+  ): Promise<'behind' | 'errant' | 'acknowledged'> {
+    const { order, self, logged } = this.#parts;
+    const own = await appliedPosition(session);
+    const serverId = order.indexOf(self.id) + 1;
+    const comparison = { serverId, logged: await logged(primary) };
+    const isAhead = own !== '' && (sequenceOf(own) > sequenceOf(reached) || isUnshared(own, comparison));
+    if (!isAhead) return 'behind';
+    return writerOf(own) === serverId ? 'errant' : 'acknowledged';
+  }
+
+  /** Takes the lease from the primary, so that all members stop and ask. */
+  async #dispute(lease: Lease): Promise<false> {
+    const { keeper, log } = this.#parts;
+    const stop = { primary: null, state: 'released', standby: null, wanted: null, disputed: true } as const;
+    if (await keeper.change(stop, lease))
+      log(`has acknowledged writes that ${lease.primary ?? ''} lacks, and stops it`);
+    return false;
+  }
+
+  #isInVain(failure: string | undefined, { epoch }: Lease): boolean {
+    const last = this.#last;
+    return (
+      last !== undefined &&
+      last.failure === failure &&
+      last.epoch === epoch &&
+      this.#parts.clock() - last.at < FRESH
+    );
+  }
+
+  #refuse(cause: string, { epoch }: Lease): false {
+    const { log, clock } = this.#parts;
+    const text =
+      `a fresh clone has failed in the same way, so it is not cloned again: ${cause}. ` +
+      'Fix the cause at the primary and restart this member, or it tries again in an hour';
+    this.#refusal = { text, at: clock(), epoch };
+    log(text);
+    return false;
+  }
+
+  /** No server may be running. The standby is the better donor: it spares the primary, and it keeps running through a failover. */
+  async clone(): Promise<void> {
+    const { keeper, others, server, log, clock } = this.#parts;
+    const { primary, standby, history = null } = keeper.lease ?? {};
+    const donors = this.#prefersPrimary ? [primary] : [standby?.id, primary];
+    const [donor] = donors.flatMap((wanted) => others.filter(({ id }) => id === wanted));
+    if (donor === undefined) return;
+    const { failure, isRedundant = false } = this.#due ?? {};
+    log(`clones the data of ${donor.id}`);
+    this.#prefersPrimary = donor.id !== primary;
+    await server.copyFrom(donor, { isRedundant });
+    this.#prefersPrimary = false;
+    // The epoch is stamped once the server follows a primary.
+    await server.noteHistory(history, 0);
+    const epoch = keeper.lease?.epoch ?? 0;
+    this.#last = failure === undefined ? undefined : { failure, epoch, at: clock() };
+  }
+}

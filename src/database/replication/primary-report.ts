@@ -1,0 +1,87 @@
+/** What a primary keeps up to date in the lease: how far its writes go, how far the standby is behind, and the timeouts. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { sequenceOf } from './gtid.ts';
+import type { Lease, LeaseChange } from './lease.ts';
+import type { LeaseKeeper } from './lease-keeper.ts';
+import type { MemberParts, Running } from './member-parts.ts';
+import { appliedPosition } from './member-server.ts';
+import { STABLE_PRIMARY } from './timeouts.ts';
+
+/** In ms. */
+const TIMING = {
+  poll: 250,
+  /** Between two requests to the standby, and between two positions while the primary has the only copy. */
+  look: 1_000,
+  /** Between two positions otherwise. The exact proof after a restart is the comparison with the standby. */
+  position: 5_000,
+} as const;
+
+/** A lag below this is normal and not worth a write to the store; s. */
+const LEAST_LAG = 3;
+
+/**
+ * The timeouts that the primary has to publish, if they have changed.
+ * @param servedFor how long it has been the primary; ms
+ */
+export function timeoutsChange(
+  keeper: LeaseKeeper,
+  { timeouts: before }: Lease,
+  servedFor: number,
+): LeaseChange {
+  const timeouts = keeper.timeoutsAfter(servedFor > STABLE_PRIMARY ? 0 : (before?.failovers ?? 0));
+  return isDeepStrictEqual(timeouts, before) ? {} : { timeouts };
+}
+
+export class PrimaryReport {
+  readonly #parts: MemberParts;
+  #since = 0;
+  #lookedAt = 0;
+  #notedAt = 0;
+
+  constructor(parts: MemberParts) {
+    this.#parts = parts;
+  }
+
+  /** @param serving gives the server while this member is the primary */
+  async run(serving: () => Running | undefined, signal: AbortSignal): Promise<void> {
+    const { keeper, clock } = this.#parts;
+    while (!signal.aborted) {
+      await delay(TIMING.poll, undefined, { signal }).catch(() => undefined);
+      const [running, { lease }] = [serving(), keeper];
+      if (running === undefined || lease?.state !== 'active') {
+        this.#since = clock();
+        continue;
+      }
+      const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
+      await this.#publish({ ...cleared, ...timeoutsChange(keeper, lease, clock() - this.#since) }, lease);
+      // A server that does not respond is dealt with by the member's rounds.
+      const progress = await this.#progress(lease, running).catch(() => ({}));
+      if (serving() !== undefined) await this.#publish(progress, lease);
+    }
+  }
+
+  async #publish(change: LeaseChange, lease: Lease): Promise<void> {
+    if (Object.keys(change).length > 0) await this.#parts.keeper.change(change, lease);
+  }
+
+  /** The position is the standby's, since the primary's own may include writes that nobody has acknowledged. */
+  async #progress(lease: Lease, { session }: Running): Promise<LeaseChange> {
+    const { others, ask, clock } = this.#parts;
+    if (clock() - this.#lookedAt < TIMING.look) return {};
+    this.#lookedAt = clock();
+    if (lease.alone) return advanced(lease, await appliedPosition(session));
+    const standby = others.find(({ id }) => id === lease.standby?.id);
+    const state = standby && (await ask(standby));
+    if (state === undefined || state.life !== lease.standby?.life) return {};
+    const { gtid = '', behind = lease.lag } = state;
+    const lag = behind < LEAST_LAG ? 0 : behind;
+    if (lag === lease.lag && clock() - this.#notedAt < TIMING.position) return {};
+    this.#notedAt = clock();
+    return { lag, ...advanced(lease, gtid) };
+  }
+}
+
+function advanced({ position }: Lease, gtid: string): LeaseChange {
+  return sequenceOf(gtid) > sequenceOf(position) ? { position: gtid } : {};
+}

@@ -1,0 +1,67 @@
+/**
+ * How long a primary may be unresponsive before a failover. The timeout starts at `database.failoverTimeout` and grows while the host is
+ * overloaded, or when failovers follow each other: another member of an overloaded host is just as slow. Pure.
+ */
+
+/** The default of `database.failoverTimeout`, for which all other timeouts of the members are written; ms. */
+export const DEFAULT_TIMEOUT = 2_000;
+/** The timeout grows no further than this, unless the setting itself is larger; ms. */
+const LONGEST = 32_000;
+
+/** A primary that has lasted this long shows that the last failover has helped; ms. */
+export const STABLE_PRIMARY = 300_000;
+
+/** The primary publishes these in the lease, so that it and its standby use the same timeout. */
+export interface Timeouts {
+  /** The setting; ms. */
+  readonly base: number;
+  /** What applies now; ms. */
+  readonly current: number;
+  /** How many primaries in a row were replaced for being unresponsive, each before it had become stable. */
+  readonly failovers: number;
+}
+
+/** @param delay how late this host runs its timers; ms */
+export function timeoutsFor(base: number, failovers: number, delay: number): Timeouts {
+  const factor = Math.max(2 ** Math.max(0, failovers - 1), factorFor(delay, base));
+  return { base, failovers, current: Math.max(base, Math.min(LONGEST, base * factor)) };
+}
+
+/** Says that the timeout has grown, and why. Undefined while it has not. */
+export function backoffNote(timeouts: Timeouts | null): string | undefined {
+  if (timeouts === null || timeouts.current <= timeouts.base) return undefined;
+  const { base, current, failovers } = timeouts;
+  const why = failovers > 1 ? `${failovers} failovers in a row have not helped` : 'the host is overloaded';
+  return `The failover timeout has grown from ${base / 1_000} s to ${current / 1_000} s, because ${why}.`;
+}
+
+/** A heartbeat passes the scheduler about this often on its way, with room for the slowest one. */
+const STEPS = 32;
+
+/** The power of two by which a timeout has to grow on a host with this scheduling delay. */
+export function factorFor(delay: number, timeout: number): number {
+  return 2 ** Math.max(0, Math.ceil(Math.log2((delay * STEPS) / timeout)));
+}
+
+/** How long a delay counts; ms. */
+const WINDOW = 30_000;
+/** A process that was frozen once or twice says nothing about the load, so this many of the longest delays are ignored. */
+const OUTLIERS = 2;
+/** Shorter delays are normal and not kept; ms. */
+const NORMAL = 20;
+
+/** How late this process has run its timers recently. */
+export class SchedulingDelay {
+  #samples: { readonly at: number; readonly delay: number }[] = [];
+
+  note(delay: number, at: number): void {
+    const recent = this.#samples.filter((sample) => at - sample.at < WINDOW);
+    this.#samples = delay > NORMAL ? [...recent, { at, delay }] : recent;
+    this.#samples.sort((one, other) => other.delay - one.delay);
+  }
+
+  /** In ms. */
+  get recent(): number {
+    return this.#samples[OUTLIERS]?.delay ?? 0;
+  }
+}

@@ -1,0 +1,17 @@
+/** Members as the first release with replication had them: whoever the lease names goes on with whatever its volume holds. */
+import { ElectionDuty } from '../../../src/database/replication/election-duty.ts';
+
+// Called with its own `this` below.
+// oxlint-disable-next-line unbound-method
+const { verdictOn } = ElectionDuty.prototype;
+
+export function believeOwnVolume(): void {
+  ElectionDuty.prototype.verdictOn = function (lease, members) {
+    const { primary, standby } = lease;
+    if (primary === null) return verdictOn.call(this, lease, members);
+    const successor = members.find(({ id }) => id === standby?.id);
+    if (typeof successor?.data?.position === 'string') return { kind: 'promote', id: successor.id };
+    const isEmpty = members.some(({ id, data }) => id === primary && data?.hasData === false);
+    return { kind: isEmpty ? 'begin' : 'promote', id: primary };
+  };
+}
