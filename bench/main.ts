@@ -15,6 +15,7 @@ import { ledgerServers } from './ledger-servers.ts';
 import { ledgerSize } from './ledger-size.ts';
 import { ledger } from './ledger.ts';
 import { migration } from './migration.ts';
+import { overload } from './overload.ts';
 import { reported, type Measurement } from './measurement.ts';
 import { describeMachine, measureNoise } from './noise.ts';
 import { renderTable } from './report.ts';
@@ -38,6 +39,7 @@ const benches: Readonly<Record<string, Bench>> = {
   backfill,
   database,
   galera,
+  overload,
   'database-cluster': databaseCluster,
   kubernetes,
 };

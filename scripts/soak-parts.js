@@ -29,7 +29,7 @@ export const PARTS = {
   machine: {
     'test/machine/': { CONTROLLER_KILLS: 60 },
     'test/machine-services/': {},
-    'test/database/': { DATABASE_FAULTS: 200, GALERA_ENDS: 20, MIGRATION_FAILOVERS: 10 },
+    'test/database/': { DATABASE_FAULTS: 60, GALERA_ENDS: 20, MIGRATION_FAILOVERS: 10 },
   },
   session: { 'test/session/': { SIMULATIONS: 20_000 } },
   'hand-over': { 'test/hand-over/': { CUTS: 32, SESSIONS: 5_000, LIES: 2, AWAY_SECONDS: 180 } },

@@ -59,7 +59,7 @@ async function meetingOf(
 ): Promise<Meeting> {
   if ('folder' in lease) return { store: new FileLeaseStore(lease.folder) };
   const { podLease } = await import('../platform/kubernetes/database/pod-lease.ts');
-  const store = await podLease({ name: lease.configMap, self }, { env, log, signal });
+  const store = await podLease(lease.configMap, { env, log, signal });
   void store.announce({ id: self, address: lease.address, hasCertificate }, signal);
   return {
     store,

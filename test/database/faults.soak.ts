@@ -1,14 +1,23 @@
 /**
  * A database of several servers under writes, while servers and agents are killed and frozen at random: primaries, standbys, others,
- * several at once. HOLDFAST_DATABASE_FAULTS says how many there are, HOLDFAST_SEED which.
+ * several at once. Every third fault strikes a volume or the lease. HOLDFAST_DATABASE_FAULTS says how many there are, HOLDFAST_SEED which.
  */
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease } from '../../src/database/replication/lease.ts';
-import { randomFrom } from '../support/random.ts';
+import { randomFrom, type Random } from '../support/random.ts';
 import type { Differences } from './placed.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
+import {
+  prepareForeign,
+  redundant,
+  spoilLease,
+  spoilVolume,
+  takeSnapshot,
+  VOLUME_FAULTS,
+  whileDown,
+} from './volumes.ts';
 
 const FAULTS = Number(process.env['HOLDFAST_DATABASE_FAULTS'] ?? 20);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
@@ -49,8 +58,15 @@ for (const [topology, differences] of [
 async function bearFaults(t: TestContext, differences: Differences): Promise<void> {
   const random = randomFrom(SEED);
   await keepsWrites(async (database, writers) => {
+    await prepareStorageFaults(database);
     database.keepStarting();
     for (let n = 0; n < FAULTS; n += 1) {
+      if (n % 3 === 2) {
+        const what = await storageFault(database, random);
+        t.diagnostic(`${what}: ${Math.round(await writers.goOn())} ms`);
+        await redundant(database);
+        continue;
+      }
       const kind = random.pick(KINDS);
       const duration = random.pick(FROZEN);
       const lease = await database.lease();
@@ -70,6 +86,37 @@ async function bearFaults(t: TestContext, differences: Differences): Promise<voi
     }
     t.diagnostic(`${writers.acknowledged} writes were acknowledged`);
   }, differences);
+}
+
+async function prepareStorageFaults(database: ReplicatedDatabase): Promise<void> {
+  await prepareForeign(database);
+  const ids = database.members.map(({ id }) => id);
+  await whileDown(database, ids, () =>
+    Promise.all([...ids, 'lease'].map((id) => takeSnapshot(database, id))),
+  );
+  await redundant(database);
+}
+
+/** One bad volume or lease, alone or with a crash of other members. @returns what has happened */
+async function storageFault(database: ReplicatedDatabase, random: Random): Promise<string> {
+  await redundant(database);
+  const lease = await database.lease();
+  const [primary, standby] = [lease.primary ?? '', lease.standby?.id ?? ''];
+  const ids = database.members.map(({ id }) => id);
+  const victim = random.pick([primary, primary, standby, random.pick(ids), 'lease']);
+  const other = random.pick(ids.filter((id) => id !== victim));
+  // When all servers of a Galera cluster crash under writes, only the writer's volume is certain to have the last ones.
+  const mayAllCrash = database.topology === 'replication' || victim !== primary;
+  const crashed = random.pick([[], [other], mayAllCrash ? ids : [other]]);
+  const fault = random.pick(victim === 'lease' ? (['empty', 'older', 'corrupt'] as const) : VOLUME_FAULTS);
+  await whileDown(database, [victim, ...crashed], async () => {
+    // A recent snapshot of the other member is an older volume for a later fault.
+    if (crashed.includes(other)) await takeSnapshot(database, other);
+    if (victim !== 'lease') await spoilVolume(database, victim, fault);
+    else if (fault !== 'corrupt table') await spoilLease(database, fault);
+  });
+  const role = { [primary]: 'the primary', [standby]: 'the standby', lease: 'the lease' }[victim];
+  return `${fault} storage of ${role ?? 'the third'}, ${crashed.length} crashed`;
 }
 
 function pidsOf({ parts, who }: Fault, lease: Lease, database: ReplicatedDatabase): number[] {

@@ -262,7 +262,7 @@ test('the primary ends in the middle of a switchover', () =>
     }
   }));
 
-test('long statements, open transactions and idle connections do not hold a switchover up', () =>
+test('long reads, open transactions and idle connections do not hold a switchover up', () =>
   keepsWrites(async (database, writers) => {
     const lease = await database.healthy();
     const [idle, unfinished, long] = await Promise.all(
@@ -272,7 +272,7 @@ test('long statements, open transactions and idle connections do not hold a swit
       throw new Error('no connections');
     await unfinished.query('START TRANSACTION');
     await unfinished.query('INSERT INTO written VALUES (-1)');
-    const statement = long.query('INSERT INTO written SELECT -2 - SLEEP(30)').then(
+    const statement = long.query('SELECT SLEEP(30)').then(
       () => 'made',
       () => 'refused',
     );

@@ -25,13 +25,20 @@ import { controlOf, notRunning, placeOf, requireRunning } from '../verb-context.
 export async function databaseStatus(options: CommonOptions, context: VerbContext): Promise<number> {
   const database = await statusOf(options, context);
   const lease = hasSeveralServers(database) ? await leaseOf(options, context) : undefined;
-  const { behind } = database.members?.find(({ id }) => id === lease?.standby?.id) ?? {};
-  const { sentence, isSafe, failoverSeconds } = outlook(database.topology, lease, behind);
+  const { sentence, isSafe, failoverSeconds } = outlook(
+    database.topology,
+    lease,
+    standbyLag(database, lease),
+  );
   if (options.json === true) {
     const standby = lease && { standby: lease.standby?.id ?? null };
     printJson(context, { ...database, ...standby, isSafe, failoverSeconds, outlook: sentence });
   } else for (const line of [...(database.members ?? []).map(memberLine), sentence]) print(context, line);
   return isSafe ? 0 : EXIT_FAILED;
+}
+
+function standbyLag({ members = [] }: Status['database'], lease: Lease | undefined): number | undefined {
+  return members.find(({ id }) => id === lease?.standby?.id)?.behind;
 }
 
 export async function statusOf(options: CommonOptions, context: VerbContext): Promise<Status['database']> {

@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { restartDelay } from '../../scaling/backoff.ts';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
 import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
+import { nextEpoch } from '../recovery/first-start.ts';
 import { claimOf, type Lease } from '../replication/lease.ts';
 import type { MemberState, Running } from '../replication/member-parts.ts';
 import type { GroupStatus } from './group-status.ts';
@@ -171,7 +172,7 @@ export class EntryDuty {
   /** So that one begins only. */
   async #claim(lease: Lease, how: 'begin' | 'begin-anew'): Promise<boolean> {
     const { keeper, self } = this.#parts;
-    const epoch = Math.max(lease.epoch, ...this.#reports.map(({ data }) => data?.epoch ?? 0)) + 1;
+    const epoch = nextEpoch(lease, this.#reports);
     const isNew = how === 'begin-anew';
     // A lease that was lost gets a position at once, since without one the next start would begin another cluster.
     const position = lease.position ?? this.#reports.find(({ id }) => id === self.id)?.data?.position ?? null;

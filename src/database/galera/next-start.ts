@@ -3,7 +3,7 @@
  * writes begins, and only when all have told how far they go: so nothing that was acknowledged is left behind. Pure.
  */
 import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
-import { chosenByOperator, firstStart, isRolledBack } from '../recovery/first-start.ts';
+import { chosenByOperator, firstStart, isRolledBack, type Beginning } from '../recovery/first-start.ts';
 import type { Lease } from '../replication/lease.ts';
 import { parsePosition, type Position } from './position.ts';
 
@@ -48,14 +48,16 @@ export function nextStart(situation: Situation): NextStart {
   const { self, others, lease } = situation;
   const parts = others.filter(({ isPart }) => isPart);
   if (parts.length > 0) return joining(situation, parts);
-  const members = reportsOf(situation);
+  const first = newCluster(lease, reportsOf(situation));
+  if (first?.kind !== 'begin') return first ?? again(situation);
+  return first.id === self.id ? { kind: 'begin-anew' } : { kind: 'wait', for: first.id };
+}
+
+/** Undefined when the members have been a cluster already. */
+function newCluster(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
   const chosen = chosenByOperator(lease);
-  const isFirst = lease.position === null && !isRolledBack(lease, members);
-  const first = isFirst ? firstStart(lease, members) : undefined;
-  const beginner = chosen ?? (first?.kind === 'begin' ? first.id : undefined);
-  if (beginner !== undefined)
-    return beginner === self.id ? { kind: 'begin-anew' } : { kind: 'wait', for: beginner };
-  return first?.kind === 'ask' ? first : again(situation);
+  if (chosen !== undefined) return { kind: 'begin', id: chosen };
+  return lease.position === null && !isRolledBack(lease, members) ? firstStart(lease, members) : undefined;
 }
 
 /** What all members have said of their data, in their order. */
@@ -113,10 +115,7 @@ function hasReached({ position }: Standing, least: Position | null | undefined):
 function again({ self, others, order, lease }: Situation): NextStart {
   const all = [self, ...others];
   const silent = all.filter(({ position }) => position === undefined);
-  if (silent.length > 0) {
-    const why = `${silent.map(({ id }) => id).join(', ')} may have later writes`;
-    return { kind: 'ask', why, awaited: silent.every(({ runs }) => runs) ? 'starting' : 'unresponsive' };
-  }
+  if (silent.length > 0) return awaited(silent);
   // Without a position in the lease, all members have to be of one cluster.
   const least = parsePosition(lease.position) ?? { uuid: self.position?.uuid ?? '', seqno: 0 };
   const best = latest(all, [lease.primary, ...order], least);
@@ -143,6 +142,11 @@ function isComplete(
   const isUnchanged =
     activity === 'idle' && current.every((member) => member.position?.seqno === least.seqno);
   return isUnchanged || activity === 'final' || current.some(({ runs }) => runs);
+}
+
+function awaited(silent: readonly Standing[]): Undecided {
+  const why = `${silent.map(({ id }) => id).join(', ')} may have later writes`;
+  return { kind: 'ask', why, awaited: silent.every(({ runs }) => runs) ? 'starting' : 'unresponsive' };
 }
 
 function whyNot({ position }: Lease, isBehind: boolean): string {

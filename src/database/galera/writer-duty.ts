@@ -151,11 +151,9 @@ export class WriterDuty {
   }
 
   async #follow(lease: Lease): Promise<void> {
-    const { epoch, primary, timeouts, history } = lease;
+    const { epoch, primary, history } = lease;
     const { keeper, self, log } = this.#parts;
-    const backoff = this.#hasTimedOut
-      ? { timeouts: keeper.timeoutsAfter((timeouts?.failovers ?? 0) + 1) }
-      : {};
+    const backoff = this.#hasTimedOut ? keeper.backoff() : {};
     // A lease that was lost needs a history again.
     const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
     if (await keeper.change(next, { epoch })) log(`takes over from ${primary ?? 'nobody'}`);

@@ -13,6 +13,11 @@ export function chosenByOperator({ primary, blocked, wanted }: Lease): string | 
   return primary === null || blocked !== null ? (wanted ?? undefined) : undefined;
 }
 
+/** The epoch of the next primary. A lease that was lost or rolled back has an earlier one than the members' data. */
+export function nextEpoch({ epoch }: Lease, members: readonly Reported[]): number {
+  return Math.max(epoch, ...members.map(({ data }) => data?.epoch ?? 0)) + 1;
+}
+
 /** Whether a member has worked under a later lease than this one, which must then have been rolled back. */
 export function isRolledBack({ history, epoch, position }: Lease, members: readonly Reported[]): boolean {
   return members.some(

@@ -10,6 +10,12 @@ const FRESH = 600_000;
 /** How long such a member waits before it tries another clone; ms. */
 const RETRY = 3_600_000;
 
+/** How a replica's divergence begins when its upstream no longer has the binary logs that it needs. */
+const PURGED = 'error 1236';
+
+/** Whether the primary has a replica's last transaction, and who wrote it if not: the replica itself, or a primary. */
+type Standing = 'behind' | 'errant' | 'acknowledged';
+
 /** The last clone, and the failure that it was to fix. */
 interface Cloned {
   readonly failure: string;
@@ -19,7 +25,10 @@ interface Cloned {
 
 export class CloneDuty {
   readonly #parts: MemberParts;
-  #due: { readonly failure: string | undefined; readonly isRedundant: boolean } | undefined;
+  #due: { readonly failure: string | undefined; readonly isRedundant: boolean } = {
+    failure: undefined,
+    isRedundant: false,
+  };
   #last: Cloned | undefined;
   #refusal: { readonly text: string; readonly at: number; readonly epoch: number } | undefined;
   /** The last clone from the standby has failed. */
@@ -40,23 +49,25 @@ export class CloneDuty {
    * @param running its server, if it has one
    */
   async isDue(cause: string, lease: Lease, running?: Running): Promise<boolean> {
-    const { others, ask, server, log } = this.#parts;
+    const { others, ask, server } = this.#parts;
     const primary = others.find(({ id }) => id === lease.primary);
     if (lease.state !== 'active' || primary === undefined || this.problem !== undefined) return false;
-    const { role, gtid } = (await ask(primary)) ?? {};
-    if (role !== 'primary') return false;
-    const { hasData, history, damage } = await server.describe();
-    const isOwn = hasData && history === lease.history;
-    const standing = isOwn && running !== undefined ? await this.#compare(running, primary, gtid) : undefined;
+    const told = await ask(primary);
+    if (told?.role !== 'primary') return false;
+    const { hasData, history } = await server.describe();
+    this.#due = { failure: undefined, isRedundant: false };
+    if (!hasData || history !== lease.history) return true;
+    return this.#mayReplace(cause, lease, running && (await this.#compare(running, primary, told.gtid)));
+  }
+
+  /** The data belongs to this database. */
+  async #mayReplace(cause: string, lease: Lease, standing: Standing | undefined): Promise<boolean> {
     if (standing === 'acknowledged') return this.#dispute(lease);
-    // Errant transactions are new each time, and so is a volume that was emptied or swapped.
-    const failure = isOwn && standing !== 'errant' ? cause.replaceAll(/\d+/g, '') : undefined;
+    // Errant transactions are new each time.
+    const failure = standing === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
     if (this.#isInVain(failure, lease)) return this.#refuse(cause, lease);
-    if (isOwn) log(`its data is not that of the others any more (${cause}): it is copied anew`);
-    this.#due = {
-      failure,
-      isRedundant: standing === 'behind' && damage === undefined && cause.includes('1236'),
-    };
+    this.#parts.log(`its data is not that of the others any more (${cause}): it is copied anew`);
+    this.#due = { failure, isRedundant: standing === 'behind' && cause.startsWith(PURGED) };
     return true;
   }
 
@@ -65,7 +76,7 @@ export class CloneDuty {
     { session }: Running,
     primary: MemberAddress,
     reached: string | undefined,
-  ): Promise<'behind' | 'errant' | 'acknowledged'> {
+  ): Promise<Standing> {
     const { order, self, logged } = this.#parts;
     const own = await appliedPosition(session);
     const serverId = order.indexOf(self.id) + 1;
@@ -111,7 +122,7 @@ export class CloneDuty {
     const donors = this.#prefersPrimary ? [primary] : [standby?.id, primary];
     const [donor] = donors.flatMap((wanted) => others.filter(({ id }) => id === wanted));
     if (donor === undefined) return;
-    const { failure, isRedundant = false } = this.#due ?? {};
+    const { failure, isRedundant } = this.#due;
     log(`clones the data of ${donor.id}`);
     this.#prefersPrimary = donor.id !== primary;
     await server.copyFrom(donor, { isRedundant });

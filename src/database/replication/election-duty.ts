@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
 import type { Reported } from '../recovery/data-report.ts';
 import { elect, type Verdict } from '../recovery/election.ts';
+import { nextEpoch } from '../recovery/first-start.ts';
 import { claimOf, type Lease, type LeaseChange } from './lease.ts';
 import type { MemberParts, MemberState } from './member-parts.ts';
 
@@ -60,19 +61,28 @@ export class ElectionDuty {
     if (clock() - this.#heldAt < keeper.relax(TIMING.poll)) return undefined;
     const states = await Promise.all(order.map((id) => this.#stateOf(id)));
     this.#heldAt = clock();
-    if (states.some((state) => state?.role === 'primary')) return void this.rest();
     const members = order.map((id, index) => ({ id, data: states[index]?.data }));
-    const verdict = this.verdictOn(lease, members);
-    if (verdict.kind === 'ask') return void (await this.#raise(verdict, members, lease));
+    const verdict = states.some((state) => state?.role === 'primary')
+      ? undefined
+      : this.verdictOn(lease, members);
+    if (verdict?.kind === 'ask') return this.#raise(verdict, members, lease);
+    this.rest();
+    if (verdict?.id !== self.id) return undefined;
     const isNew = verdict.kind === 'begin';
-    if (verdict.id !== self.id || (!isNew && !this.#isTime(lease, states, hasSwitchedOver))) return undefined;
-    const epoch = Math.max(lease.epoch, ...members.map(({ data }) => data?.epoch ?? 0)) + 1;
-    const history = members.find(({ id }) => id === self.id)?.data?.history ?? lease.history;
+    return isNew || this.#isTime(lease, states, hasSwitchedOver)
+      ? this.#won(isNew, lease, members)
+      : undefined;
+  }
+
+  #won(isNew: boolean, lease: Lease, members: readonly Reported[]): Won {
+    const { id } = this.#parts.self;
+    const epoch = nextEpoch(lease, members);
+    const history = members.find((member) => member.id === id)?.data?.history ?? lease.history;
     // A new history runs as a single server would, until another member has a clone of it.
     const data = isNew
       ? { history: randomUUID(), alone: true, position: null }
-      : { history, alone: lease.alone && lease.primary === self.id };
-    return { isNew, epoch, claim: { ...claimOf(self.id, epoch), ...data } };
+      : { history, alone: lease.alone && lease.primary === id };
+    return { isNew, epoch, claim: { ...claimOf(id, epoch), ...data } };
   }
 
   /** The tests replace this to show that their checks catch a member that believes its own volume. */
@@ -80,7 +90,7 @@ export class ElectionDuty {
     return elect(lease, members);
   }
 
-  async #raise(...notice: Parameters<BlockedNotice['raise']>): Promise<void> {
+  async #raise(...notice: Parameters<BlockedNotice['raise']>): Promise<undefined> {
     const before = this.#notice.text;
     await this.#notice.raise(...notice);
     if (this.#notice.text !== undefined && this.#notice.text !== before) this.#parts.log(this.#notice.text);

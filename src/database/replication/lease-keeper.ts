@@ -120,6 +120,11 @@ export class LeaseKeeper {
     return timeoutsFor(this.#parts.baseTimeout, failovers, this.#delay.recent);
   }
 
+  /** The change by which a failover from an unresponsive primary is counted. */
+  backoff(): LeaseChange {
+    return { timeouts: this.timeoutsAfter((this.#lease?.timeouts?.failovers ?? 0) + 1) };
+  }
+
   /** Scales a time limit that is written for the default timeout. */
   stretch(ms: number): number {
     return Math.round(ms * Math.max(1, this.timeout / DEFAULT_TIMEOUT));

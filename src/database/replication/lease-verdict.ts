@@ -32,12 +32,16 @@ export function leaseVerdict(facts: LeaseFacts): LeaseVerdict {
   if (running === 'alone') return { isOutdated: true };
   const { primary } = lease;
   if (wanted.length > 1 && (primary === null || wanted.includes(primary))) return FINE;
-  if (lease.blocked !== null) return held(lease.blocked);
   if (primary === null)
     return held(
       'it is not known which server has the latest data. Name it: holdfast database switchover --to ID',
     );
-  const [first = ''] = wanted;
+  return fewerServers(wanted[0] ?? '', primary, facts, lease);
+}
+
+/** The primary is to go, or to go on alone. While the members are blocked, a request in the lease would count as the operator's choice. */
+function fewerServers(first: string, primary: string, facts: LeaseFacts, lease: Lease): LeaseVerdict {
+  if (lease.blocked !== null) return held(lease.blocked);
   return primary === first ? goesAlone(first, facts, lease) : followed(first, primary, facts, lease);
 }
 

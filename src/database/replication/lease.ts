@@ -2,6 +2,7 @@
  * Which server of a replicated database may take writes, and which one may follow it. Kept by a store that compares before it
  * writes and knows no time; how long nothing has changed each member measures by its own clock. Pure.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Timeouts } from './timeouts.ts';
@@ -129,17 +130,16 @@ export function topologyOf({ topology, primary, position }: Lease): SeveralServe
 
 /** Whether anything happened between the two that shows that the primary is at work. */
 export function showsLife(before: Lease, after: Lease): boolean {
-  const { primary, epoch, renewals, state, standby, position, timeouts } = before;
-  return (
-    primary !== after.primary ||
-    epoch !== after.epoch ||
-    renewals !== after.renewals ||
-    state !== after.state ||
-    position !== after.position ||
-    timeouts?.current !== after.timeouts?.current ||
-    standby?.id !== after.standby?.id ||
-    standby?.life !== after.standby?.life
-  );
+  return !isDeepStrictEqual(signsOfLife(before), signsOfLife(after));
+}
+
+function signsOfLife({ primary, epoch, renewals, state, standby, position, timeouts }: Lease): unknown[] {
+  return [primary, epoch, renewals, state, standby, position, timeouts];
+}
+
+/** Whether the server with this run id is the standby. */
+export function isStandby({ standby }: Lease, life: string): boolean {
+  return standby?.life === life;
 }
 
 /** Where a member gets its writes from: the standby from the primary, everybody else from the standby, which alone acknowledges. */

@@ -11,12 +11,13 @@ import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { CloneDuty } from './clone-duty.ts';
 import { ElectionDuty } from './election-duty.ts';
 import { beat } from './heartbeat.ts';
-import { isOpening, type Lease } from './lease.ts';
+import { isOpening, isStandby, type Lease } from './lease.ts';
 import type { MemberParts, MemberState, Running, Tending } from './member-parts.ts';
 import { allowOnly, appliedPosition, open, replicaAccounts } from './member-server.ts';
 import { PrimaryDuty } from './primary-duty.ts';
 import { PrimaryReport } from './primary-report.ts';
 import { ReplicaDuty } from './replica-duty.ts';
+import { StandbyDuty } from './standby-duty.ts';
 
 /** In ms. */
 const TIMING = {
@@ -35,6 +36,7 @@ export class Member implements Tending {
   readonly #parts: MemberParts;
   readonly #primary: PrimaryDuty;
   readonly #replica: ReplicaDuty;
+  readonly #standby: StandbyDuty;
   readonly #election: ElectionDuty;
   readonly #clone: CloneDuty;
   #running: Running | undefined;
@@ -55,6 +57,7 @@ export class Member implements Tending {
     this.#parts = parts;
     this.#primary = new PrimaryDuty(parts);
     this.#replica = new ReplicaDuty(parts);
+    this.#standby = new StandbyDuty(parts, this.#replica);
     this.#election = new ElectionDuty(parts, () => this.state());
     this.#clone = new CloneDuty(parts);
   }
@@ -80,14 +83,20 @@ export class Member implements Tending {
 
   get mayDonate(): boolean {
     const { lease } = this.#parts.keeper;
-    return this.#isPrimary || (this.#running !== undefined && lease?.standby?.life === this.#running.life);
+    const life = this.#running?.life;
+    return this.#isPrimary || (lease !== undefined && life !== undefined && isStandby(lease, life));
   }
 
   async state(): Promise<MemberState> {
     const { node, server } = this.#parts;
     const running = server.isRunning ? this.#running : undefined;
     const stored = await server.describe();
-    const problem = this.#problem ?? this.#election.problem ?? this.#clone.problem ?? this.#replica.problem;
+    const problem =
+      this.#problem ??
+      this.#election.problem ??
+      this.#clone.problem ??
+      this.#replica.divergence ??
+      this.#replica.problem;
     if (running === undefined) return { role: 'down', problem, node, data: this.#withoutServer(stored) };
     const { session, life } = running;
     const gtid = await appliedPosition(session).catch(() => undefined);
@@ -123,17 +132,22 @@ export class Member implements Tending {
   }
 
   async #round(): Promise<void> {
-    const { keeper, server, self } = this.#parts;
+    const { keeper, server, clock } = this.#parts;
     const { lease } = keeper;
     if (lease === undefined) return;
     if (this.#running !== undefined && !server.isRunning) this.#ended();
-    const isNamed = lease.primary === self.id && lease.state !== 'released';
     if (this.#isOpen && this.#running !== undefined) await this.#asPrimary(lease, this.#running);
-    else if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
+    else await this.#asOther(lease);
+    if (clock() >= this.#startsAt) this.#problem = undefined;
+  }
+
+  /** It does not take writes. */
+  async #asOther(lease: Lease): Promise<void> {
+    const isNamed = lease.primary === this.#parts.self.id && lease.state !== 'released';
+    if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
     else if (isNamed && !isOpening(lease)) await this.#release(lease);
     else if (this.#running === undefined) await this.#begin(lease);
     else await this.#asReplica(lease, this.#running);
-    if (this.#parts.clock() >= this.#startsAt) this.#problem = undefined;
   }
 
   async #asPrimary(lease: Lease, running: Running): Promise<void> {
@@ -154,31 +168,26 @@ export class Member implements Tending {
   /** The server that the lease means has stopped, so a running standby may take over at once. */
   async #release(lease: Lease): Promise<void> {
     const { keeper } = this.#parts;
-    const hung = this.#hasHung
-      ? { timeouts: keeper.timeoutsAfter((lease.timeouts?.failovers ?? 0) + 1) }
-      : {};
+    const hung = this.#hasHung ? keeper.backoff() : {};
     if (await keeper.change({ state: 'released', ...hung }, lease)) this.#hasHung = false;
   }
 
   async #asReplica(lease: Lease, running: Running): Promise<void> {
     const stored = await this.#parts.server.describe();
-    const isOfLease = isOf(lease, stored);
-    if (isOfLease && (await this.#replica.tend(lease, running, stored)))
-      return this.#takeOver(lease, running);
-    const cause = isOfLease ? (stored.damage ?? this.#replica.divergence) : 'it belongs to another database';
-    if (cause !== undefined && (await this.#clone.isDue(cause, lease, running))) {
-      this.#kill('it is about to be re-cloned');
-      await this.#parts.server.ended;
-      this.#ended();
-      await this.#replaceData();
-    } else if (lease.state === 'active' && this.#replica.isReceiving) this.#election.rest();
+    if (await this.#standby.watch(lease, running, stored.damage)) return this.#takeOver(lease, running);
+    const isActive = lease.state === 'active';
+    if (isActive && isOf(lease, stored) && this.#standby.mayReceive)
+      await this.#replica.tend(lease, running, stored);
+    const cause = faultOf(lease, stored) ?? this.#replica.divergence;
+    if (cause !== undefined && (await this.#clone.isDue(cause, lease, running))) await this.#replaceData();
+    else if (isActive && this.#replica.isReceiving) this.#election.rest();
     else await this.#elect(lease, running);
   }
 
-  /** This member is the standby, has applied all that it received, and the primary is gone. */
+  /** This member is the standby, and the primary is gone. */
   async #takeOver(lease: Lease, running: Running): Promise<void> {
     this.#claimed = lease.epoch + 1;
-    if (await this.#replica.claim(lease, running)) await this.#openNow();
+    if (await this.#standby.claim(lease, running)) await this.#openNow();
   }
 
   async #elect(lease: Lease, running: Running | undefined): Promise<void> {
@@ -207,9 +216,7 @@ export class Member implements Tending {
 
   /** Another member is the primary and has every acknowledged write, so the server may discard what nobody has acknowledged. */
   async #join(lease: Lease, stored: DataReport): Promise<void> {
-    const cause = isOf(lease, stored)
-      ? (stored.damage ?? this.#parts.server.obstacle)
-      : 'it has no data of this database';
+    const cause = faultOf(lease, stored) ?? this.#parts.server.obstacle;
     if (cause !== undefined && (await this.#clone.isDue(cause, lease))) await this.#replaceData();
     else if (cause === undefined || (isOf(lease, stored) && this.#clone.problem !== undefined))
       await this.#start('replica');
@@ -231,7 +238,11 @@ export class Member implements Tending {
   }
 
   async #replaceData(): Promise<void> {
-    this.#startsAt = this.#parts.clock() + TIMING.clone;
+    const { server, clock } = this.#parts;
+    server.kill();
+    await server.ended;
+    this.#ended();
+    this.#startsAt = clock() + TIMING.clone;
     await this.#clone.clone();
     [this.#failures, this.#startsAt] = [0, 0];
   }
@@ -359,6 +370,11 @@ export class Member implements Tending {
 /** Whether the data belongs to the database that the lease is about. */
 function isOf({ history }: Lease, stored: DataReport): boolean {
   return stored.hasData && (history === null || stored.history === history);
+}
+
+/** Why the data has to be replaced by a clone, if it has. */
+function faultOf(lease: Lease, stored: DataReport): string | undefined {
+  return isOf(lease, stored) ? stored.damage : 'it has no data of this database';
 }
 
 /** Whether a server could tell a position of this data. Data of a single server or of Galera has none. */

@@ -14,7 +14,7 @@ export interface Outlook {
 const MOST_EXTRA = 10;
 
 /** @param lag by how many seconds the standby is behind, where that is known better than from the lease */
-export function outlook(topology: string, lease: Lease | undefined, lag = lease?.lag ?? 0): Outlook {
+export function outlook(topology: string, lease: Lease | undefined, lag?: number): Outlook {
   if (topology === 'external')
     return { sentence: 'The server is your own: what happens when it fails is up to it.', isSafe: true };
   if (lease === undefined)
@@ -22,6 +22,10 @@ export function outlook(topology: string, lease: Lease | undefined, lag = lease?
       sentence: 'There is one server: if it fails, everybody waits until it has been started again.',
       isSafe: false,
     };
+  return ofMembers(topology, lease, lag ?? lease.lag);
+}
+
+function ofMembers(topology: string, lease: Lease, lag: number): Outlook {
   const { primary, standby, state, alone, blocked } = lease;
   if (blocked !== null) return { sentence: `Nobody takes writes. ${blocked}`, isSafe: false };
   if (primary === null)

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { sequenceOf } from './gtid.ts';
-import type { Lease, LeaseChange } from './lease.ts';
+import { isStandby, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { MemberParts, Running } from './member-parts.ts';
 import { appliedPosition } from './member-server.ts';
@@ -67,13 +67,17 @@ export class PrimaryReport {
 
   /** The position is the standby's, since the primary's own may include writes that nobody has acknowledged. */
   async #progress(lease: Lease, { session }: Running): Promise<LeaseChange> {
-    const { others, ask, clock } = this.#parts;
+    const { clock } = this.#parts;
     if (clock() - this.#lookedAt < TIMING.look) return {};
     this.#lookedAt = clock();
-    if (lease.alone) return advanced(lease, await appliedPosition(session));
+    return lease.alone ? advanced(lease, await appliedPosition(session)) : this.#standbyProgress(lease);
+  }
+
+  async #standbyProgress(lease: Lease): Promise<LeaseChange> {
+    const { others, ask, clock } = this.#parts;
     const standby = others.find(({ id }) => id === lease.standby?.id);
     const state = standby && (await ask(standby));
-    if (state === undefined || state.life !== lease.standby?.life) return {};
+    if (state?.life === undefined || !isStandby(lease, state.life)) return {};
     const { gtid = '', behind = lease.lag } = state;
     const lag = behind < LEAST_LAG ? 0 : behind;
     if (lag === lease.lag && clock() - this.#notedAt < TIMING.position) return {};

@@ -1,10 +1,10 @@
-/** What a replica does: it follows whoever it has to, and becomes the primary when it is named and the primary has ended. */
+/** What a replica does: it replicates from the member that the lease gives it, and notices when it cannot. */
 import { isDeepStrictEqual } from 'node:util';
 import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 import type { DataReport } from '../recovery/data-report.ts';
 import { ApplyLag } from './apply-lag.ts';
 import { sequenceOf } from './gtid.ts';
-import { claimOf, upstreamOf, type Lease } from './lease.ts';
+import { isStandby, upstreamOf, type Lease } from './lease.ts';
 import {
   placeOf,
   type MemberAddress,
@@ -44,7 +44,7 @@ const CALM = 10_000;
 const LOOK_EVERY = 4;
 /** Between two requests for the lag of the standby, which the other replicas add to their own; ms. */
 const LAG_INTERVAL = 1_000;
-const STOPPED = 'its SQL thread has stopped';
+export const STOPPED = 'its SQL thread has stopped';
 
 type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'received' | 'behind'> & {
   readonly data: Pick<DataReport, 'position' | 'hasAll' | 'lacksRelayLog'>;
@@ -61,10 +61,6 @@ export class ReplicaDuty {
   #asking: Asking | undefined;
   #connectedAt = 0;
   #rounds = 0;
-  /** What it had received when it last looked: more of it shows that the primary is at work. */
-  #received = '';
-  /** It takes nothing more from a primary whose time is nearly over. */
-  #hasStopped = false;
   /** Of one trouble with applying. */
   #tries = 0;
   #triedAt = 0;
@@ -92,7 +88,6 @@ export class ReplicaDuty {
     this.#asking = undefined;
     this.#follows = undefined;
     this.#refusal = undefined;
-    this.#hasStopped = false;
     this.#tries = 0;
     this.#lag = new ApplyLag();
     this.#lacksRelayLog = false;
@@ -130,87 +125,25 @@ export class ReplicaDuty {
     return { follows, receives, applies, received, behind, data: { ...data, ...(isPending ? pending : {}) } };
   }
 
-  /** @returns whether it is the standby and has to take over */
-  async tend(lease: Lease, running: Running, stored: DataReport): Promise<boolean> {
-    const { keeper, server } = this.#parts;
-    const isNamed = this.#isNamed(lease, running);
-    if (isNamed && stored.damage !== undefined && (await this.#resign(stored.damage, lease, running)))
-      return false;
-    if (isNamed) await this.#listenFor(lease, running);
-    else this.#hasStopped = false;
-    if (isNamed && (await this.#mayTakeOver(lease))) return true;
-    // If its claim has taken effect after all, it must not acknowledge anything for the former primary.
-    if (lease.state !== 'active' || this.#hasStopped || keeper.mayHaveClaimed) return false;
+  /** To be called while the lease has an active primary. */
+  async tend(lease: Lease, running: Running, stored: DataReport): Promise<void> {
     this.hasAll = false;
     await this.#follow(lease, running);
     if (!this.#mayLack && (stored.epoch ?? -1) < lease.epoch)
-      await server.noteHistory(lease.history, lease.epoch);
-    return false;
+      await this.#parts.server.noteHistory(lease.history, lease.epoch);
   }
 
-  #isNamed({ standby }: Lease, { life }: Running): boolean {
-    return standby?.id === this.#parts.self.id && standby.life === life;
-  }
-
-  /** Writes that come show that the primary is at work. Before its time is over it is listened to no more, which may take a while. */
-  async #listenFor(lease: Lease, { session }: Running): Promise<void> {
-    const { clock, keeper } = this.#parts;
-    const halt = Math.max(keeper.timeout - 1_100, keeper.timeout / 2);
-    const since = clock();
-    const status = await replicaStatus(session);
-    if (status !== undefined && status.received !== this.#received) {
-      this.#received = status.received;
-      keeper.heardOfPrimary(since);
-    }
-    if (keeper.silentFor < halt) this.#hasStopped = false;
-    else if (lease.state === 'active' && !this.#hasStopped) {
-      this.#hasStopped = true;
-      this.#follows = undefined;
-      this.isReceiving = false;
-      await session.run('STOP SLAVE IO_THREAD');
-      this.#received = (await replicaStatus(session))?.received ?? '';
-    }
-  }
-
-  async #mayTakeOver({ state, primary }: Lease): Promise<boolean> {
-    const { keeper } = this.#parts;
-    return state === 'released' || keeper.silentFor > keeper.timeout || this.#hasEnded(primary);
-  }
-
-  async #hasEnded(primary: string | null): Promise<boolean> {
-    const { others, hasEnded } = this.#parts;
-    const before = others.find(({ id }) => id === primary);
-    return before !== undefined && (await hasEnded(before));
-  }
-
-  /** In this order: whenever it is broken off, whoever has everything is still named. @returns whether it has the lease */
-  async claim(lease: Lease, running: Running): Promise<boolean> {
-    const { keeper, self, log } = this.#parts;
-    const position = await this.drain(running);
-    if (position === undefined) {
-      // Both of its threads have stopped, and starting one would delete what it has received. The former primary has that.
-      await this.#resign(STOPPED, lease, running);
-      return false;
-    }
-    const { epoch, primary, timeouts, state } = keeper.lease ?? lease;
-    if (epoch !== lease.epoch || !(await this.#mayTakeOver(keeper.lease ?? lease))) return false;
-    const hasTimedOut = state !== 'released' && !(await this.#hasEnded(primary));
-    const backoff = hasTimedOut ? { timeouts: keeper.timeoutsAfter((timeouts?.failovers ?? 0) + 1) } : {};
-    // A primary that has renewed its lease during these requests keeps it.
-    if (hasTimedOut && keeper.silentFor <= keeper.timeout) return false;
-    const isDone = await keeper.change(
-      { ...claimOf(self.id, epoch + 1), alone: false, position, ...backoff },
-      lease,
-    );
-    if (isDone) log(`takes over from ${primary ?? 'nobody'} at ${position}`);
-    return isDone;
+  /** Until the next `tend`. */
+  async stopReceiving({ session }: Running): Promise<void> {
+    this.#follows = undefined;
+    this.isReceiving = false;
+    await session.run('STOP SLAVE IO_THREAD');
   }
 
   /** Stops receiving and applies what it has. @returns its position then, or undefined when it never will have applied it */
-  async drain({ session }: Running): Promise<string | undefined> {
-    await session.run('STOP SLAVE IO_THREAD');
-    this.#follows = undefined;
-    this.isReceiving = false;
+  async drain(running: Running): Promise<string | undefined> {
+    const { session } = running;
+    await this.stopReceiving(running);
     // What came while it only asked was acknowledged by nobody.
     const received = this.#asking === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
     return (await this.#apply(received, session)) ? appliedPosition(session) : undefined;
@@ -300,11 +233,11 @@ export class ReplicaDuty {
   async #mend(status: ReplicaStatus, lease: Lease, running: Running): Promise<void> {
     const { clock } = this.#parts;
     const { receives, applies, receiveError, applyError } = status;
-    this.problem = this.divergence ?? problemOf(status);
+    this.problem = problemOf(status);
     this.isReceiving = receives;
     const isAtWork = applies || this.#asking !== undefined;
     if (applyError.code !== 0) await this.#applyAgain(applyError.text, lease, running);
-    else if (receives && !isAtWork && (await this.#resign(STOPPED, lease, running)))
+    else if (receives && !isAtWork && (await this.resign(STOPPED, lease, running)))
       await running.session.run('START SLAVE SQL_THREAD');
     const isBroken = !receives && isAtWork && receiveError.code !== 0;
     if (isBroken && clock() - this.#connectedAt >= this.#parts.keeper.relax(AGAIN))
@@ -312,8 +245,8 @@ export class ReplicaDuty {
   }
 
   /** A standby that applies nothing would acknowledge writes and not have them. @returns whether it is none any more */
-  async #resign(why: string, lease: Lease, running: Running): Promise<boolean> {
-    if (!this.#isNamed(lease, running)) return true;
+  async resign(why: string, lease: Lease, running: Running): Promise<boolean> {
+    if (!isStandby(lease, running.life)) return true;
     if (!(await this.#parts.keeper.change({ standby: null }, lease))) return false;
     this.#parts.log(`can't be the standby: ${why}`);
     return true;
@@ -322,7 +255,7 @@ export class ReplicaDuty {
   /** What a replica can't apply shows that its data is not that of the primary, unless another try does it. */
   async #applyAgain(why: string, lease: Lease, running: Running): Promise<void> {
     const { clock } = this.#parts;
-    if (!(await this.#resign(why, lease, running))) return;
+    if (!(await this.resign(why, lease, running))) return;
     await tolerateMemoryTable(running.session, why);
     const since = clock() - this.#triedAt;
     if (since < TRY_AGAIN || this.divergence !== undefined) return;

@@ -45,6 +45,11 @@ export class SimulatedAgent {
     this.process.isAlive = false;
   }
 
+  /** Its server, while other members may clone it. */
+  get donor(): SimulatedMariadb | undefined {
+    return this.#member?.mayDonate === true ? this.server : undefined;
+  }
+
   /** Whether writes belong here, as it tells a proxy. */
   tell(proxy: string): boolean {
     const belongsHere = this.#member?.takesWrites === true;
@@ -214,7 +219,7 @@ export class SimulatedAgent {
   async #copy({ id }: MemberAddress): Promise<void> {
     const { time, random, agents, isReached } = this.#about;
     const from = agents.find(({ address }) => address.id === id);
-    const server = from !== undefined && from.#member?.mayDonate === true ? from.server : undefined;
+    const server = from?.donor;
     await pause(time, 200 + 1_500 * random.next());
     const isWhole =
       from?.server === server &&

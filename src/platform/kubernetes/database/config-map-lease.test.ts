@@ -117,5 +117,5 @@ test('a lease that was removed or is corrupt reads as blank, and can be restored
   await member.change(blank, { ...lease, version: 2 }, signal);
   assert.deepEqual(await server.lease().read(signal), { ...lease, version: 2 });
   server.map = undefined;
-  await assert.rejects(member.read(signal), /missing/);
+  await assert.rejects(server.lease().read(signal), /missing/);
 });

@@ -17,11 +17,8 @@ interface PodSurroundings {
   readonly signal: AbortSignal;
 }
 
-/** @param place the ConfigMap, in the pod's own namespace, and the member that this is. @throws UserError outside of a pod */
-export async function podLease(
-  { name, self }: { readonly name: string; readonly self: string },
-  { env, log, signal }: PodSurroundings,
-): Promise<ConfigMapLease> {
+/** @param name of the ConfigMap, in the pod's own namespace. @throws UserError outside of a pod */
+export async function podLease(name: string, { env, log, signal }: PodSurroundings): Promise<ConfigMapLease> {
   const identity = 'holdfast-database';
   const client = new KubeClient(await inClusterConnection(env), { userAgent: identity, manager: identity });
   const { namespace } = client;

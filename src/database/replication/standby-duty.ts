@@ -1,0 +1,82 @@
+/** What the standby does beyond replicating: it watches the primary, and takes the lease when the primary has stopped or timed out. */
+import { claimOf, isStandby, type Lease } from './lease.ts';
+import type { MemberParts, Running } from './member-parts.ts';
+import { replicaStatus } from './member-server.ts';
+import { STOPPED, type ReplicaDuty } from './replica-duty.ts';
+
+/** Stopping the I/O thread takes a second when the primary hangs, so it begins this long before the timeout; ms. */
+const HEAD_START = 1_100;
+
+export class StandbyDuty {
+  readonly #parts: MemberParts;
+  readonly #replica: ReplicaDuty;
+  /** What it had received at the last poll. More of it shows that the primary is at work. */
+  #received = '';
+  /** It receives nothing more from a primary that is about to time out, so that one can acknowledge no write. */
+  #hasStopped = false;
+
+  constructor(parts: MemberParts, replica: ReplicaDuty) {
+    this.#parts = parts;
+    this.#replica = replica;
+  }
+
+  /** If its claim has taken effect after all, it must not acknowledge anything for the former primary. */
+  get mayReceive(): boolean {
+    return !this.#hasStopped && !this.#parts.keeper.mayHaveClaimed;
+  }
+
+  /** @returns whether this member is the standby and has to take over */
+  async watch(lease: Lease, running: Running, damage: string | undefined): Promise<boolean> {
+    if (damage !== undefined) await this.#replica.resign(damage, lease, running);
+    if (damage !== undefined || !isStandby(lease, running.life)) {
+      this.#hasStopped = false;
+      return false;
+    }
+    await this.#listen(lease, running);
+    return (await this.#whyGone(lease)) !== undefined;
+  }
+
+  async #listen(lease: Lease, running: Running): Promise<void> {
+    const { clock, keeper } = this.#parts;
+    const since = clock();
+    const status = await replicaStatus(running.session);
+    if (status !== undefined && status.received !== this.#received) {
+      this.#received = status.received;
+      keeper.heardOfPrimary(since);
+    }
+    if (keeper.silentFor < Math.max(keeper.timeout - HEAD_START, keeper.timeout / 2))
+      this.#hasStopped = false;
+    else if (lease.state === 'active' && !this.#hasStopped) {
+      this.#hasStopped = true;
+      await this.#replica.stopReceiving(running);
+      this.#received = (await replicaStatus(running.session))?.received ?? '';
+    }
+  }
+
+  /** Undefined while the primary may still be serving. */
+  async #whyGone({ state, primary }: Lease): Promise<'stopped' | 'timeout' | undefined> {
+    const { keeper, others, hasEnded } = this.#parts;
+    const before = others.find(({ id }) => id === primary);
+    if (state === 'released' || (before !== undefined && (await hasEnded(before)))) return 'stopped';
+    return keeper.silentFor > keeper.timeout ? 'timeout' : undefined;
+  }
+
+  /** In this order: wherever it is interrupted, the member that has every write is still named. @returns whether it has the lease */
+  async claim(lease: Lease, running: Running): Promise<boolean> {
+    const { keeper, self, log } = this.#parts;
+    const position = await this.#replica.drain(running);
+    if (position === undefined) {
+      // Both of its threads have stopped, and starting one would delete what it has received. The former primary has that.
+      await this.#replica.resign(STOPPED, lease, running);
+      return false;
+    }
+    // The primary may have renewed its lease meanwhile.
+    const why = await this.#whyGone(keeper.lease ?? lease);
+    if (why === undefined) return false;
+    const backoff = why === 'timeout' ? keeper.backoff() : {};
+    const claim = { ...claimOf(self.id, lease.epoch + 1), alone: false, position, ...backoff };
+    const isDone = await keeper.change(claim, lease);
+    if (isDone) log(`takes over from ${lease.primary ?? 'nobody'} at ${position}`);
+    return isDone;
+  }
+}

@@ -1,0 +1,146 @@
+/** What is merely slow is not treated as dead, and `status` says what is slow. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { outlook } from '../../src/database/replication/outlook.ts';
+import { endAgent } from './by-topology.ts';
+import { connected, isAnybody } from './connected.ts';
+import { keepsWrites, underWrites } from './under-writes.ts';
+import { until } from './verb.ts';
+import { redundant, spoilVolume, whileDown } from './volumes.ts';
+
+for (const [topology, differences] of [
+  ['replication', {}],
+  ['galera', { isGalera: true }],
+] as const)
+  test(`a switchover on ${topology} waits for a long write while other writes go on`, () =>
+    keepsWrites(async (database, writers) => {
+      await redundant(database);
+      const { primary, standby, epoch } = await database.healthy();
+      const [batch, admin] = [
+        await connected(database, primary ?? ''),
+        await connected(database, primary ?? '', 'holdfast'),
+      ];
+      const write = batch.query('INSERT INTO written SELECT -1 - SLEEP(12)');
+      await until(
+        () => 'the write is long',
+        async () =>
+          /"Time":[2-9],"State":"User sleep"/.test(
+            JSON.stringify((await admin.query('SHOW PROCESSLIST'))[0]),
+          ),
+      );
+      await database.want(standby?.id ?? '');
+      await until(
+        () => `the lease says why it waits: ${database.told()}`,
+        async () => /a long write is running/.test((await database.lease()).obstacle ?? ''),
+      );
+      await writers.goOn();
+      assert.ok(await isAnybody(admin, 'User sleep'), 'other writes were acknowledged during it');
+      await write;
+      assert.equal((await database.changed(epoch)).primary, standby?.id);
+      assert.doesNotMatch(database.told(), /ends its server/);
+    }, differences));
+
+test('a primary that hangs is not killed while nobody could replace it', () =>
+  underWrites(async (database, writers) => {
+    await redundant(database);
+    const { primary, epoch } = await database.healthy();
+    const replicas = database.members.map(({ id }) => id).filter((id) => id !== primary);
+    const pid = database.serverOf(primary ?? '');
+    process.kill(pid, 'SIGSTOP');
+    await Promise.all(replicas.map((id) => endAgent(database, id, 'SIGKILL')));
+    const { renewals } = await database.lease();
+    await until(
+      () => `the lease is renewed far beyond the limit for a hang: ${database.told()}`,
+      async () => (await database.lease()).renewals > renewals + 8,
+    );
+    process.kill(pid, 'SIGCONT');
+    for (const id of replicas) database.start(id);
+    await writers.goOn();
+    assert.deepEqual([database.serverOf(primary ?? ''), (await database.healthy()).epoch], [pid, epoch]);
+  }));
+
+test('a primary without a standby keeps its connections while the lease is out of reach', () =>
+  underWrites(async (database) => {
+    await redundant(database);
+    const { primary } = await database.healthy();
+    for (const { id } of database.members) if (id !== primary) await endAgent(database, id, 'SIGKILL');
+    await until(
+      () => 'there is no standby',
+      async () => (await database.lease()).standby === null,
+    );
+    await database.reachLease([primary ?? ''], false);
+    const { agentPort } = database.members.find(({ id }) => id === primary) ?? assert.fail();
+    // That is several times the term of the lease.
+    for (const since = performance.now(); performance.now() - since < 5_000;)
+      assert.equal((await fetch(`http://127.0.0.1:${agentPort}/primary`)).status, 200);
+  }));
+
+test('the timeout grows when failovers follow each other, and status says so', () =>
+  keepsWrites(async (database) => {
+    for (let n = 0; n < 2; n += 1) {
+      await redundant(database);
+      const { primary, epoch } = await database.healthy();
+      const agent = database.agents.get(primary ?? '') ?? assert.fail();
+      agent.kill('SIGSTOP');
+      await database.changed(epoch).finally(() => agent.kill('SIGCONT'));
+    }
+    assert.match(
+      outlook('replication', await database.healthy()).sentence,
+      /grown from 2 s to \d+ s, because 2 failovers/,
+    );
+  }));
+
+test('a standby that is busy with one transaction is reported as behind, and a failover as slow', () =>
+  keepsWrites(async (database) => {
+    await redundant(database);
+    const { primary, standby } = await database.healthy();
+    const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
+    const holder = await connected(database, standby?.id ?? '');
+    await holder.query('LOCK TABLES written READ');
+    await until(
+      () => `a failover would be slow: ${database.told()}`,
+      async () => /would be slow/.test(outlook('replication', await database.lease()).sentence),
+    );
+    assert.ok(((await database.stateOf(third))?.behind ?? 0) >= 5, 'its replica is behind with it');
+    holder.destroy();
+  }));
+
+test('a clone goes on through a failover', () =>
+  keepsWrites(async (database) => {
+    await redundant(database);
+    const { primary, standby, epoch } = await database.healthy();
+    const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
+    await whileDown(database, [third], () => spoilVolume(database, third, 'empty'));
+    const agent = database.agents.get(third) ?? assert.fail();
+    await until(
+      () => `the clone has begun: ${database.told()}`,
+      () => agent.output().includes('clones the data of'),
+    );
+    database.killServer(primary ?? '');
+    await database.changed(epoch);
+    await redundant(database);
+    assert.equal(agent.output().match(/clones the data of/g)?.length, 1, database.told());
+  }));
+
+test('a replica whose fresh clone fails in the same way is not cloned again', () =>
+  underWrites(async (database, writers) => {
+    await writers[Symbol.asyncDispose]();
+    await redundant(database);
+    const { primary, standby } = await database.healthy();
+    const third = database.members.find(({ id }) => id !== primary && id !== standby?.id)?.id ?? '';
+    const migrator = await connected(database, primary ?? '');
+    for (const row of [-1, -2]) {
+      await migrator.query('INSERT INTO written VALUES (?)', [row]);
+      await redundant(database);
+      const replica = await connected(database, third, 'holdfast');
+      await replica.query('SET STATEMENT sql_log_bin = 0 FOR DELETE FROM app.written WHERE id = ?', [row]);
+      replica.destroy();
+      await migrator.query('DELETE FROM written WHERE id = ?', [row]);
+    }
+    await until(
+      () => `it says that it has stopped cloning: ${database.told()}`,
+      async () => /not cloned again/.test((await database.stateOf(third))?.problem ?? ''),
+    );
+    assert.equal(database.told().match(/it is copied anew/g)?.length, 1);
+    migrator.destroy();
+  }));
