@@ -60,6 +60,7 @@ async function startProxy(t: TestContext, edit = (config: string): string => con
 function ping(socket: Socket): Promise<string | undefined> {
   if (socket.destroyed) return Promise.resolve(undefined);
   return new Promise((resolve) => {
+    socket.removeAllListeners('close');
     socket.once('data', (name) => resolve(String(name))).once('close', () => resolve(undefined));
     socket.write('?');
   });

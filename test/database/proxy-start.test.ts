@@ -55,7 +55,10 @@ async function startProxy(
   await writeProxyFiles(file, { host: HOST, writePort, readPort, members, ...(isTold ? { socket } : {}) });
   // The first checks last for as long as the test wants, however busy the machine is.
   const config = (await readFile(file, 'utf8')).replaceAll(/(timeout check|timeout connect) \w+/g, '$1 10m');
-  await writeFile(file, callsDown ? config : config.replace('from-file global', 'from-file none'));
+  const trusting = config
+    .replace('from-file global', 'from-file none')
+    .replace(/ *tcp-request connection reject.*\n/, '');
+  await writeFile(file, callsDown ? config : trusting);
   startTool([await haproxyBinary(), '-db', '-f', file], { searchPath: '', scratch }, t.signal);
   const reached = (): Promise<string | undefined> => text(connect(writePort, HOST)).catch(() => undefined);
   await eventually('the proxy listens', async () => (await reached()) !== undefined);

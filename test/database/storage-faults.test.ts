@@ -164,6 +164,11 @@ soak('a replica with acknowledged writes that the primary lacks stops the databa
       () => `the restored members serve: ${database.told()}`,
       async () => (await database.stateOf(primary ?? ''))?.role === 'primary',
     );
+    // The primary uses all of the replica's GTIDs again.
+    const migrator = await connected(database, primary ?? '');
+    for (let id = 1; id <= writers.writes.length + 100; id += 1)
+      await migrator.query('INSERT INTO written VALUES (?)', [-id]);
+    migrator.destroy();
     database.start(intact);
     await blocked(database, /a replica has acknowledged writes that the primary lacks/);
     await database.want(intact);

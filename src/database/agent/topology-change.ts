@@ -42,6 +42,7 @@ export async function passOn(
     topology,
     ...claimOf(lease.primary, lease.epoch + 1),
     position: null,
+    branches: [],
     // Nobody has a copy yet.
     history: randomUUID(),
     alone: true,

@@ -1,4 +1,5 @@
 /** When a member's data is replaced by a clone, and from whom. A clone never replaces acknowledged writes that the primary lacks. */
+import { FORKED } from './branches.ts';
 import { sequenceOf, writerOf } from './gtid.ts';
 import type { Lease } from './lease.ts';
 import type { MemberAddress, MemberParts, Running } from './member-parts.ts';
@@ -57,7 +58,11 @@ export class CloneDuty {
     const { hasData, history } = await server.describe();
     this.#due = { failure: undefined, isRedundant: false };
     if (!hasData || history !== lease.history) return true;
-    return this.#mayReplace(cause, lease, running && (await this.#compare(running, primary, told.gtid)));
+    return this.#mayReplace(
+      cause,
+      lease,
+      running && (await this.#compare(running, primary, told.gtid, cause)),
+    );
   }
 
   /** The data belongs to this database. */
@@ -76,13 +81,14 @@ export class CloneDuty {
     { session }: Running,
     primary: MemberAddress,
     reached: string | undefined,
+    cause: string,
   ): Promise<Standing> {
     const { order, self, logged } = this.#parts;
     const own = await appliedPosition(session);
     const serverId = order.indexOf(self.id) + 1;
     const comparison = { serverId, logged: await logged(primary) };
     const isAhead = own !== '' && (sequenceOf(own) > sequenceOf(reached) || isUnshared(own, comparison));
-    if (!isAhead) return 'behind';
+    if (!isAhead && cause !== FORKED) return 'behind';
     return writerOf(own) === serverId ? 'errant' : 'acknowledged';
   }
 

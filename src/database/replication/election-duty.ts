@@ -80,7 +80,7 @@ export class ElectionDuty {
     const history = members.find((member) => member.id === id)?.data?.history ?? lease.history;
     // A new history runs as a single server would, until another member has a clone of it.
     const data = isNew
-      ? { history: randomUUID(), alone: true, position: null }
+      ? { history: randomUUID(), alone: true, position: null, branches: [] }
       : { history, alone: lease.alone && lease.primary === id };
     return { isNew, epoch, claim: { ...claimOf(id, epoch), ...data } };
   }

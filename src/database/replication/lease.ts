@@ -7,6 +7,13 @@ import { z } from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Timeouts } from './timeouts.ts';
 
+/** Where the writes of an elected primary begin: see branches.ts. */
+export interface Branch {
+  /** The sequence number of the last transaction before them. */
+  readonly after: number;
+  readonly marker: number;
+}
+
 export interface Lease {
   /** Counted by the store. */
   readonly version: number;
@@ -39,6 +46,8 @@ export interface Lease {
   readonly blocked: string | null;
   /** A replica has acknowledged writes that the primary lacks, so only the operator may choose the next one. */
   readonly disputed: boolean;
+  /** Of the last elections in this history, on replication. */
+  readonly branches: readonly Branch[];
   readonly timeouts: Timeouts | null;
   /** By how many seconds the standby is behind with applying what it has received. */
   readonly lag: number;
@@ -64,6 +73,7 @@ const leaseSchema: z.ZodType<Lease> = z.object({
   blocked: z.string().nullable().default(null),
   disputed: z.boolean().default(false),
   timeouts: z.object({ base: z.number(), current: z.number(), failovers: z.int() }).nullable().default(null),
+  branches: z.array(z.object({ after: z.int(), marker: z.int() })).default([]),
   lag: z.number().default(0),
   obstacle: z.string().nullable().default(null),
   activity: z.enum(['busy', 'idle', 'final']).default('busy'),
@@ -96,6 +106,7 @@ export const NO_LEASE: Lease = {
   topology: null,
   blocked: null,
   disputed: false,
+  branches: [],
   timeouts: null,
   lag: 0,
   obstacle: null,

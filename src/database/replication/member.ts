@@ -8,6 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../app/failure.ts';
 import { restartDelay } from '../../scaling/backoff.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
+import { beginBranch, withBranch } from './branches.ts';
 import { CloneDuty } from './clone-duty.ts';
 import { ElectionDuty } from './election-duty.ts';
 import { beat } from './heartbeat.ts';
@@ -195,10 +196,18 @@ export class Member implements Tending {
     const won = await this.#election.hold(lease, this.#replica.hasAll);
     if (won === undefined) return;
     const position = running && (await this.#replica.drain(running));
-    if (!won.isNew && position === undefined) return;
+    const reached =
+      won.isNew || position === undefined
+        ? undefined
+        : { position, branches: withBranch(lease.branches, position, Date.now()) };
+    if (!won.isNew && reached === undefined) return;
     this.#claimed = won.epoch;
-    if (!(await keeper.change({ position: position ?? null, ...won.claim }, lease))) return;
-    log(won.isNew ? 'begins a new history with its data' : `has the newest data, at ${position ?? ''}`);
+    if (!(await keeper.change({ ...won.claim, ...reached }, lease))) return;
+    log(
+      reached === undefined
+        ? 'begins a new history with its data'
+        : `has the newest data, at ${reached.position}`,
+    );
     await this.#openNow();
   }
 
@@ -272,7 +281,7 @@ export class Member implements Tending {
   /** Every step may be repeated. The data is stamped and the lease has a position before the first write. */
   async #open(lease: Lease): Promise<void> {
     const { keeper, server, log } = this.#parts;
-    const { epoch, history, alone } = lease;
+    const { epoch, history, alone, branches } = lease;
     // The response to its claim may have been lost.
     if (keeper.held !== epoch && !(await keeper.change({ renewals: lease.renewals + 1 }, lease))) return;
     const { session } = this.#running ?? (await this.#start('primary'));
@@ -282,6 +291,7 @@ export class Member implements Tending {
       lease.position !== null ||
       (await keeper.insist({ position: await appliedPosition(session) }, { epoch }));
     if (!hasPosition) return;
+    await beginBranch(session, branches);
     await open(session, { alone });
     await allowOnly(session, replicaAccounts(this.#parts), replicaAccounts(this.#parts));
     this.#primary.begin();

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 import type { DataReport } from '../recovery/data-report.ts';
 import { ApplyLag } from './apply-lag.ts';
+import { FORKED, hasForked } from './branches.ts';
 import { sequenceOf } from './gtid.ts';
 import { isStandby, upstreamOf, type Lease } from './lease.ts';
 import {
@@ -128,6 +129,11 @@ export class ReplicaDuty {
   /** To be called while the lease has an active primary. */
   async tend(lease: Lease, running: Running, stored: DataReport): Promise<void> {
     this.hasAll = false;
+    const isAtRest = this.#mayLack && this.#follows === undefined;
+    if (isAtRest && (await hasForked(running.session, lease.branches))) {
+      this.divergence = FORKED;
+      return;
+    }
     await this.#follow(lease, running);
     if (!this.#mayLack && (stored.epoch ?? -1) < lease.epoch)
       await this.#parts.server.noteHistory(lease.history, lease.epoch);

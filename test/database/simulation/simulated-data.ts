@@ -4,6 +4,8 @@
 export interface Transaction {
   readonly sequence: number;
   readonly server: number;
+  /** The id of its heartbeat row, if it begins a branch. */
+  readonly marker?: number;
 }
 
 export function positionOf(transaction: Transaction | undefined): string {

@@ -196,6 +196,20 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
   [/WHERE TIME >= 1 /, (_server, _asked, answer) => answer([])],
   [/ FOR SET GLOBAL read_only = 1$/, (server, _, answer) => server.refuseWrites(() => answer([]))],
   [/^INSERT INTO /, write],
+  [
+    /^INSERT IGNORE INTO /,
+    written(({ data, number }, { values }) => {
+      data.committed = data.log.push({
+        sequence: data.log.length + 1,
+        server: number,
+        marker: Number(values[0]),
+      });
+    }),
+  ],
+  [
+    /^SELECT \(SELECT MAX\(id\) /,
+    ({ data }, _, answer) => answer([{ value: data.log.findLast(({ marker }) => marker)?.marker ?? 0 }]),
+  ],
   [/^DELETE FROM /, write],
   [
     /^SELECT @@(?:GLOBAL\.)?gtid_(?:binlog|slave)_pos AS value$/,

@@ -99,8 +99,7 @@ export class ReplicatedApp implements AsyncDisposable {
     const { client } = this.#holdfast;
     const words = `If ${primary ?? ''} failed now, ${standby?.id ?? ''} would take over`;
     await this.until(`the App says: ${words}`, async () => {
-      const app = await client.get<AppObject>(RESOURCE_TYPES.App, this.#ref(NAME));
-      const conditions = (app?.status?.['conditions'] ?? []) as Condition[];
+      const conditions = [...(await this.conditions())];
       const events = await client.raw(
         'GET',
         `/apis/events.k8s.io/v1/namespaces/${this.#namespace.name}/events`,
@@ -112,6 +111,11 @@ export class ReplicatedApp implements AsyncDisposable {
         valueAt(budget, 'status', 'disruptionsAllowed') === 1
       );
     });
+  }
+
+  async conditions(): Promise<readonly Condition[]> {
+    const app = await this.#holdfast.client.get<AppObject>(RESOURCE_TYPES.App, this.#ref(NAME));
+    return (app?.status?.['conditions'] ?? []) as Condition[];
   }
 
   async lease(): Promise<Lease> {
