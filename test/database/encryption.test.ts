@@ -72,6 +72,8 @@ test('no data and no password is on the wire once all servers have the certifica
   await using database = await ReplicatedDatabase.create(2, { reachedAt: reach, agentReachedAt: reach });
   // As one of an earlier version.
   database.start('db-1', { accounts: await accountsWith(database, undefined) });
+  // Otherwise it would wait until db-2 has confirmed that the database is new.
+  await database.want('db-1');
   await write(database, 'db-1', 'was in the clear');
   database.start('db-2');
   const { epoch } = await database.healthy();

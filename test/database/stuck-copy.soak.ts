@@ -14,6 +14,7 @@ const TIMEOUT = 60_000;
 test('a server whose copy has stopped all writes is ended', async () => {
   await using database = await ReplicatedDatabase.create();
   database.start('db-1');
+  await database.want('db-1');
   await until(
     () => `it takes writes: ${database.told()}`,
     async () => (await database.lease()).state === 'active',

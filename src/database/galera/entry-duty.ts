@@ -47,6 +47,7 @@ export class EntryDuty {
   /** Since its server last took part. */
   #clones = 0;
   #clonedAt = 0;
+  #bootstrappedAt: number | undefined;
   #waitsSince: number | undefined;
   #isCopying = false;
   #failures = 0;
@@ -76,6 +77,7 @@ export class EntryDuty {
   /** Its server is connected with the majority. */
   arrive(): void {
     this.#aloneSince = undefined;
+    this.#bootstrappedAt = undefined;
     this.#clones = 0;
     this.#notice.clear();
   }
@@ -85,6 +87,7 @@ export class EntryDuty {
     this.#position = undefined;
     this.#looksAt = 0;
     this.#aloneSince = undefined;
+    this.#bootstrappedAt = undefined;
   }
 
   /** There is no server of this member. */
@@ -129,9 +132,9 @@ export class EntryDuty {
    * otherwise it makes room for the one that has.
    */
   async findOthers(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
-    const { clock, others, ask, hasEnded, log, server } = this.#parts;
+    const { clock, others, ask, hasEnded, log, server, keeper } = this.#parts;
     this.#aloneSince ??= clock();
-    const mayReunite = clock() - this.#aloneSince < this.#parts.keeper.stretch(TIMING.reunion);
+    const mayReunite = clock() - this.#aloneSince < keeper.stretch(TIMING.reunion);
     // Who has ended does not come back as it was, and who has not joined yet was not there when they lost each other.
     const mayReturn = others.map(async (member) => {
       const state = await ask(member);
@@ -140,14 +143,18 @@ export class EntryDuty {
     if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
     const next = await this.#next(lease, status.position ?? null);
     if (next.kind === 'ask') return this.#askPerson(next, lease);
-    if (next.kind === 'begin') {
-      if (!(await this.#claim(lease, next.kind))) return;
-      await running.session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
-      log('goes on without the servers that have ended');
-    } else {
-      log('ends its server, to take part in the cluster of the others');
-      server.process.kill();
-    }
+    if (next.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
+    // A server whose donor left in the middle of IST ignores the bootstrap, and only a restart helps.
+    if (clock() - (this.#bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
+    log('ends its server, to take part in the cluster of the others');
+    server.process.kill();
+  }
+
+  async #bootstrap(lease: Lease, { session }: Running): Promise<void> {
+    if (!(await this.#claim(lease, 'begin'))) return;
+    await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
+    this.#bootstrappedAt = this.#parts.clock();
+    this.#parts.log('goes on without the servers that have ended');
   }
 
   async #next(lease: Lease, position: Position | null): Promise<NextStart> {

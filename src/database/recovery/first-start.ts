@@ -32,7 +32,8 @@ export function isRolledBack({ history, epoch, position }: Lease, members: reado
  */
 export function firstStart(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
   const first = members.find(({ id }) => id === lease.primary) ?? members[0];
-  if (first?.data === undefined) return awaiting(members);
+  if (first?.data === undefined)
+    return { kind: 'ask', why: `the data of ${first?.id} has to come first`, awaited: 'starting' };
   const { id, data } = first;
   if (!data.hasData) return initialising(id, members);
   if (lease.primary === null && data.history !== undefined) return undefined;
@@ -43,5 +44,6 @@ export function firstStart(lease: Lease, members: readonly Reported[]): Beginnin
 function initialising(id: string, members: readonly Reported[]): Beginning | Undecided {
   const hasExisted = members.some(({ data }) => data?.hasData === true || data?.recordMismatch !== undefined);
   if (hasExisted) return { kind: 'ask', why: `${id} is empty, but this database has existed before` };
-  return awaiting(members) ?? { kind: 'begin', id };
+  const why = 'a new database is initialised only when every server has reported that it is empty';
+  return awaiting(members) === undefined ? { kind: 'begin', id } : { kind: 'ask', why, awaited: 'starting' };
 }

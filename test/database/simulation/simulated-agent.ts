@@ -36,6 +36,7 @@ export class SimulatedAgent {
   data = new SimulatedData();
   server: SimulatedMariadb | undefined;
   #member: Member | undefined;
+  #keeper: LeaseKeeper | undefined;
   #proxies: LedProxies | undefined;
 
   constructor(number: number, about: AgentSurroundings) {
@@ -83,6 +84,13 @@ export class SimulatedAgent {
     const agentOf = ({ id }: MemberAddress): SimulatedAgent | undefined =>
       others.find(({ address }) => address.id === id);
     const account = (user: string): { user: string; password: string } => ({ user, password: '' });
+    this.#keeper = new LeaseKeeper({
+      self: this.address.id,
+      store: store(this.number),
+      clock: () => time.now,
+      baseTimeout: DEFAULT_TIMEOUT,
+      topology: 'replication',
+    });
     return new Member({
       self: this.address,
       others: others.map(({ address }) => address),
@@ -97,13 +105,7 @@ export class SimulatedAgent {
         isEncrypted: true,
       }),
       server: this.#asServer(process),
-      keeper: new LeaseKeeper({
-        self: this.address.id,
-        store: store(this.number),
-        clock: () => time.now,
-        baseTimeout: DEFAULT_TIMEOUT,
-        topology: 'replication',
-      }),
+      keeper: this.#keeper,
       inspect: async (member) => agentOf(member)?.answer(this),
       ask: async (member) => {
         const state = await agentOf(member)?.answer(this);
@@ -216,19 +218,22 @@ export class SimulatedAgent {
     this.server = new SimulatedMariadb(this.number, life, data, this.#about);
   }
 
+  /** Writes that wait hold a clone up. As in free-copy.ts they are let through only while no standby could take over without them. */
+  #freeClone(server: SimulatedMariadb): void {
+    if (server.waits > 0 && this.#keeper?.hasStandby === true) throw new Error('the clone was held up');
+    server.endWaiting();
+  }
+
   async #copy({ id }: MemberAddress): Promise<void> {
     const { time, random, agents, isReached } = this.#about;
     const from = agents.find(({ address }) => address.id === id);
     const server = from?.donor;
     await pause(time, 200 + 1_500 * random.next());
     const isWhole =
-      from?.server === server &&
-      server?.isAlive === true &&
-      !server.process.isFrozen &&
-      isReached(this.number, server.number);
-    if (server === undefined || !isWhole) throw new Error(`${id} gives no copy of its data`);
-    // Writes that wait would hold it up.
-    server.endWaiting();
+      server?.isAlive === true && !server.process.isFrozen && isReached(this.number, server.number);
+    if (from === undefined || server === undefined || !isWhole)
+      throw new Error(`${id} gives no copy of its data`);
+    from.#freeClone(server);
     if (this.data.isFull) throw new Error('ENOSPC: no space left on device');
     this.data = server.data.copy();
   }
