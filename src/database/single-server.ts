@@ -9,6 +9,8 @@ import { UserError } from '../app/failure.ts';
 import { GROUP_CERTIFICATE } from './galera/group-certificate.ts';
 import { galeraLines, type GaleraOptions } from './galera/options.ts';
 import { quotedOption } from './option-file.ts';
+import { binlogFileSize } from './storage/binlog-retention.ts';
+import { gcacheSize } from './storage/gcache.ts';
 
 /** Where the parts of one server lie. */
 export interface ServerPaths {
@@ -38,6 +40,8 @@ export interface SingleServerOptions {
   readonly galera?: GaleraOptions;
   /** Where large sorts and table changes put their files; must exist. Without it the system's place. */
   readonly temporary?: string;
+  /** The size of the volume in bytes, by which binary logs and the gcache are sized. Without it they get their smallest sizes. */
+  readonly volumeSize?: number;
 }
 
 export interface ReplicationOptions {
@@ -99,6 +103,7 @@ export function memoryIn(options: string): number | undefined {
 }
 
 function defaultsFile(options: SingleServerOptions, paths: ServerPaths): string {
+  const { replication, galera, volumeSize = 0 } = options;
   const value = quotedOption;
   const temporary = options.temporary === undefined ? '' : `tmpdir = ${value(options.temporary)}\n`;
   return `# Written by Holdfast at each start; changes here are lost.
@@ -128,16 +133,23 @@ innodb-rollback-on-timeout = ON
 innodb-buffer-pool-size = ${options.memory}
 innodb-fast-shutdown = 1
 performance-schema = OFF
-${options.replication === undefined ? '' : replicationLines(options.replication)}${options.galera === undefined ? '' : certificateLines + galeraLines(options.galera)}`;
+${replication === undefined ? '' : replicationLines(replication, volumeSize)}${galera === undefined ? '' : certificateLines + galeraLines(galera, gcacheSize(volumeSize))}`;
 }
 
 /**
  * A member begins read-only, and is told by its agent what it is. A commit waits for the acknowledgement before anybody sees
  * what it has changed, however long that takes. A replica applies together what was committed together, in the same order: one
  * thread alone would fall behind a busy primary, and whoever takes over has to apply the rest first. Migrations may make
- * triggers and functions: rows are replicated, not statements, so they cannot come out differently elsewhere.
+ * triggers and functions: rows are replicated, not statements, so they cannot come out differently elsewhere. From 11.4 on a server
+ * purges no binary log unless a replica is connected to it, and none ever is to the last replica, so that rule is turned off.
+ *
+ * A relay log is rotated with the binary log that it is read from, which happens between transactions. Its own limit stays at the
+ * maximum, because that one splits a statement, and mariadb-binlog silently drops such a statement when the relay log is replayed.
  */
-function replicationLines({ serverId, as, life, isEncrypted }: ReplicationOptions): string {
+function replicationLines(
+  { serverId, as, life, isEncrypted }: ReplicationOptions,
+  volumeSize: number,
+): string {
   return `${isEncrypted ? certificateLines : ''}
 read-only = ON
 server-id = ${serverId}
@@ -153,6 +165,9 @@ slave-parallel-threads = 8
 slave-parallel-mode = conservative
 slave-net-timeout = 10
 binlog-expire-logs-seconds = 604800
+max-binlog-size = ${binlogFileSize(volumeSize)}
+max-relay-log-size = 1G
+loose-slave-connections-needed-for-purge = 0
 init-rpl-role = ${as === 'primary' ? 'MASTER' : 'SLAVE'}
 rpl-semi-sync-slave-enabled = ON
 rpl-semi-sync-slave-kill-conn-timeout = 1

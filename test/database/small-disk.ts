@@ -13,9 +13,9 @@ export class SmallDisk implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  static async at(folder: string): Promise<SmallDisk> {
+  static async at(folder: string, size = '500m'): Promise<SmallDisk> {
     await mkdir(folder, { recursive: true });
-    await run('mount', ['-t', 'tmpfs', '-o', 'size=500m,mode=0700', 'tmpfs', folder]);
+    await run('mount', ['-t', 'tmpfs', '-o', `size=${size},mode=0700`, 'tmpfs', folder]);
     return new SmallDisk(folder);
   }
 

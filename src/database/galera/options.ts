@@ -24,32 +24,73 @@ export interface GaleraOptions {
   /** It begins the cluster, from this position of its data or as a new one; otherwise it joins the others. */
   readonly begins: boolean;
   readonly position: Position | undefined;
+  /** How long a member may be unresponsive before a failover, 2000 by default; ms. */
+  readonly failoverTimeout?: number;
 }
 
 /**
- * A server that is gone is left out after a second, since all writes wait until then. Who takes writes is decided by the agents,
- * which also say who begins: the cluster is not to come back by itself from what each server remembers of it (pc.recovery).
+ * The agents decide who takes writes and who bootstraps the cluster, so it must not come back by itself from what each server
+ * remembers of it (pc.recovery).
  */
 const PROVIDER = {
   'socket.ssl': 'yes',
-  'evs.keepalive_period': 'PT0.25S',
   'evs.inactive_check_period': 'PT0.1S',
-  'evs.suspect_timeout': 'PT1S',
-  'evs.inactive_timeout': 'PT4S',
-  'evs.join_retrans_period': 'PT0.2S',
   'pc.recovery': 'false',
   'pc.wait_prim_timeout': 'PT10S',
-  'gcache.size': '64M',
 } as const;
+
+/** In ms. Below the shortest one, the periods that follow from it would be shorter than Galera allows. */
+const DEFAULT_FAILOVER_TIMEOUT = 2_000;
+const SHORTEST_FAILOVER_TIMEOUT = 1_000;
+
+/**
+ * The timeouts of Galera's group membership for a failover timeout in ms, as a value for `SET GLOBAL wsrep_provider_options`. An
+ * unresponsive server is evicted after half of that time, since all writes wait until then. The install timeout comes last, because
+ * Galera refuses one that is longer than the inactive timeout in force.
+ */
+export function evsTimeouts(timeoutMs: number): string {
+  const timeout = Math.max(timeoutMs, SHORTEST_FAILOVER_TIMEOUT);
+  return providerOptions({
+    'evs.suspect_timeout': period(timeout / 2),
+    'evs.inactive_timeout': period(timeout * 2),
+    'evs.install_timeout': period(timeout),
+  });
+}
+
+/** These never grow with the timeout: a member whose timeouts are still short would evict one that sends keepalives rarely. */
+function evsPeriods(timeoutMs: number): Record<string, string> {
+  const timeout = Math.min(Math.max(timeoutMs, SHORTEST_FAILOVER_TIMEOUT), DEFAULT_FAILOVER_TIMEOUT);
+  return { 'evs.keepalive_period': period(timeout / 8), 'evs.join_retrans_period': period(timeout / 10) };
+}
+
+/** Galera takes durations in the form of ISO 8601. */
+function period(ms: number): string {
+  return `PT${Math.round(ms) / 1_000}S`;
+}
+
+function providerOptions(options: Readonly<Record<string, string | number>>): string {
+  return Object.entries(options)
+    .map(([name, value]) => `${name}=${value}`)
+    .join(';');
+}
 
 /**
  * As with replicas, a server begins read-only, and is told by its agent that it takes writes. One server writes, so numbers of
  * AUTO_INCREMENT need no gaps to differ between servers. A schema change ends a copy that is made just then, which is tried again;
  * otherwise it would fail itself. With the plugin that MariaDB 11 has for the provider's options, the agent could not tell a
  * server to go on without the others.
+ * @param gcacheSize in bytes
  */
-export function galeraLines(options: GaleraOptions): string {
-  const { provider, id, address, places, begins, position } = options;
+export function galeraLines(options: GaleraOptions, gcacheSize: number): string {
+  const {
+    provider,
+    id,
+    address,
+    places,
+    begins,
+    position,
+    failoverTimeout = DEFAULT_FAILOVER_TIMEOUT,
+  } = options;
   const { host = '', groupPort = 0, transferPort = 0 } = places.find((place) => place.id === id) ?? {};
   const provided = {
     base_port: groupPort,
@@ -59,8 +100,10 @@ export function galeraLines(options: GaleraOptions): string {
       ['key', 'cert', 'ca'].map((part) => [`socket.ssl_${part}`, `../${GROUP_CERTIFICATE}`]),
     ),
     ...PROVIDER,
+    ...evsPeriods(failoverTimeout),
+    'gcache.size': gcacheSize,
   };
-  const settings = Object.entries(provided).map(([name, value]) => `${name}=${value}`);
+  const settings = `${providerOptions(provided)};${evsTimeouts(failoverTimeout)}`;
   const members = places.map((member) => hostAndPort(member.host, member.groupPort));
   return `
 read-only = ON
@@ -70,7 +113,7 @@ innodb-autoinc-lock-mode = 2
 wsrep-on = ON
 loose-plugin-wsrep-provider = OFF
 wsrep-provider = ${quotedOption(provider)}
-wsrep-provider-options = ${quotedOption(settings.join(';'))}
+wsrep-provider-options = ${quotedOption(settings)}
 wsrep-cluster-name = holdfast
 wsrep-cluster-address = gcomm://${members.join(',')}
 wsrep-node-name = ${id}

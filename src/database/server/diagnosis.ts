@@ -74,10 +74,12 @@ const fullBytes = 512 * 1_048_576;
 export interface Volume {
   readonly size: number;
   readonly free: number;
+  /** Used and free add up to less than the size where the file system reserves blocks. */
+  readonly used: number;
 }
 
 /** What to say of a volume that is full or nearly so: MariaDB goes on, but can't write any more. */
-export function volumeProblem({ size, free }: Volume): string | undefined {
+export function volumeProblem({ size, free }: Pick<Volume, 'size' | 'free'>): string | undefined {
   if (free >= fullBytes || free >= size * fullShare) return undefined;
   const megabytes = (bytes: number): number => Math.round(bytes / 1_048_576);
   return `the volume of the database is nearly full (${megabytes(free)} of ${megabytes(size)} MiB are free): make it larger`;

@@ -5,9 +5,11 @@ import { requireProgram } from '../../platform/programs.ts';
 import { accountsSql, anywhere, ownMachine, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../data-folder.ts';
 import { serverPaths, singleServer, type SingleServerOptions } from '../single-server.ts';
+import { createSparseGcache } from '../storage/gcache.ts';
 import { finishWrites } from './finish-writes.ts';
 import type { ServerCommand } from './server-process.ts';
 import { claimData, programVersion, type Version } from './server-version.ts';
+import { volumeOf } from './volume.ts';
 
 /** What stays the same. With a `bindAddress` its accounts may come from elsewhere. */
 export type ServerPlace = Pick<SingleServerOptions, 'folder' | 'scratch' | 'socketPath' | 'bindAddress'> & {
@@ -34,9 +36,12 @@ export async function prepareServer(
   await initialiseDataFolder({ folder: data, searchPath, signal });
   const temporary = await emptyTemporaryFolder(folder);
   if (wanted.replication === undefined) await finishWrites(data, { searchPath, scratch: temporary }, signal);
+  const volumeSize = (await volumeOf(folder))?.size ?? 0;
+  if (wanted.galera !== undefined) await createSparseGcache(data, volumeSize);
   const { paths, defaultsFile, args } = singleServer({
     ...place,
     ...wanted,
+    volumeSize,
     // From the data folder, in which the server stands: so it finds it also once all have been moved.
     temporary: relative(data, temporary),
     runsAsRoot: process.getuid?.() === 0,

@@ -1,13 +1,65 @@
+/** Keeps a member's binary logs within their share of the volume, and warns when the volume fills up all the same. */
+import { readFile, stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf } from '../../app/failure.ts';
 import type { UpkeepParts } from '../agent/upkeep-parts.ts';
+import { volumeOf } from '../server/volume.ts';
+import { serverPaths } from '../single-server.ts';
+import { oldestBinlogToKeep, type Binlog } from './binlog-retention.ts';
+import { volumeWarnings } from './volume-warning.ts';
+
+const POLL_INTERVAL_MS = 2_000;
 
 export class DiskWatch {
-  readonly parts: UpkeepParts;
+  readonly #parts: UpkeepParts;
+  #lastFailure: string | undefined;
   warnings: readonly string[] = [];
 
   constructor(parts: UpkeepParts) {
-    this.parts = parts;
+    this.#parts = parts;
   }
 
   /** Runs until the signal is aborted, and never rejects. */
-  async run(_signal: AbortSignal): Promise<void> {}
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await this.#check();
+      await delay(POLL_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  async #check(): Promise<void> {
+    const { folder, topology } = this.#parts;
+    const volume = await volumeOf(folder);
+    this.warnings = volumeWarnings(volume);
+    if (volume === undefined || topology() !== 'replication') return;
+    // There are none before the first start, and a clone or a purge may remove them at any moment.
+    const logs = await binlogsIn(serverPaths(folder).data).catch(() => []);
+    const oldest = oldestBinlogToKeep(logs, volume);
+    if (oldest !== undefined) await this.#purgeTo(oldest);
+  }
+
+  async #purgeTo(oldest: string): Promise<void> {
+    const { connect, log } = this.#parts;
+    // A server that is not running writes no logs either.
+    const session = await connect().catch(() => undefined);
+    if (session === undefined) return;
+    try {
+      await session.rows('PURGE BINARY LOGS TO ?', [oldest]);
+      this.#lastFailure = undefined;
+    } catch (error) {
+      const failure = messageOf(error);
+      if (failure !== this.#lastFailure) log(`can't purge its binary logs: ${failure}`);
+      this.#lastFailure = failure;
+    } finally {
+      session.close();
+    }
+  }
+}
+
+/** Reads the files, oldest first. `SHOW BINARY LOGS` would need a connection, and a lock that waiting commits hold. */
+export async function binlogsIn(data: string): Promise<Binlog[]> {
+  const index = await readFile(join(data, 'binlog.index'), 'utf8');
+  const names = index.split('\n').flatMap((path) => (path === '' ? [] : [basename(path)]));
+  return Promise.all(names.map(async (name) => ({ name, size: (await stat(join(data, name))).size })));
 }

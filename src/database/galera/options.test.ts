@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { evsTimeouts, galeraLines } from './options.ts';
+
+const options = {
+  provider: '/galera.so',
+  id: 'a',
+  address: 'a:1',
+  places: [],
+  begins: true,
+  position: undefined,
+};
+
+function evsOf(failoverTimeout?: number): Record<string, string | undefined> {
+  const lines = galeraLines({ ...options, ...(failoverTimeout && { failoverTimeout }) }, 1);
+  return Object.fromEntries(
+    [...lines.matchAll(/evs\.(\w+)=PT([\d.]+)S/g)].map(([, name = '', s]) => [name, s]),
+  );
+}
+
+test('by default an unresponsive server is evicted after a second', () => {
+  assert.deepEqual(evsOf(), {
+    inactive_check_period: '0.1',
+    keepalive_period: '0.25',
+    join_retrans_period: '0.2',
+    suspect_timeout: '1',
+    inactive_timeout: '4',
+    install_timeout: '2',
+  });
+});
+
+test('timeouts grow with the failover timeout, and keepalives stay as frequent as they are', () => {
+  assert.deepEqual(evsOf(20_000), {
+    ...evsOf(),
+    suspect_timeout: '10',
+    inactive_timeout: '40',
+    install_timeout: '20',
+  });
+  assert.equal(
+    evsTimeouts(3_000),
+    'evs.suspect_timeout=PT1.5S;evs.inactive_timeout=PT6S;evs.install_timeout=PT3S',
+  );
+});
+
+test('a very short failover timeout gives the shortest values that Galera takes', () => {
+  assert.deepEqual(evsOf(100), evsOf(1_000));
+});
