@@ -12,6 +12,7 @@ export const DRILL_NAMES = [
   'freeze-primary',
   'fill-disk',
   'kill-servers',
+  'lose-disk',
   'kill-migrator',
   'kill-ledger',
   'drain-node',
@@ -30,6 +31,8 @@ export interface Drill {
   readonly mayFail: boolean;
   /** Where it writes meanwhile, so that there is something that could be lost. */
   readonly writesTo?: 'database' | 'ledger';
+  /** It destroys something for good, so `all` leaves it out. */
+  readonly isDestructive?: true;
 }
 
 /** Where the application runs. */
@@ -91,6 +94,13 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     mayFail: true,
     writesTo: 'database',
   },
+  'lose-disk': {
+    does: 'kills the primary of the database (SIGKILL) and takes its data away, so that it has to re-clone',
+    noticed: 'requests that write fail until the failover is done, after a few seconds',
+    mayFail: true,
+    writesTo: 'database',
+    isDestructive: true,
+  },
   'kill-migrator': {
     does: 'expands a table of its own that an old version uses, and kills the migrator (SIGKILL) again and again meanwhile',
     noticed: 'nothing; some answers take longer',
@@ -118,6 +128,9 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
 const ON_CLUSTER: Readonly<Partial<Record<DrillName, Pick<Drill, 'does'>>>> = {
   'kill-instance': { does: 'deletes the pod with the most sessions, and gives it no time to end' },
   'kill-controller': { does: 'kills the controller that leads (SIGKILL); it, or another one, goes on' },
+  'lose-disk': {
+    does: 'kills the primary of the database, and deletes its volume claim and its pod for good',
+  },
 };
 
 /** The image of a service may lack a shell, by which it is stopped; nodes and images are a cluster's. */

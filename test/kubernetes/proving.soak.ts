@@ -37,13 +37,14 @@ const MOVED = {
   'freeze-primary': /^takes the writes$/,
   'fill-disk': /^$/,
   'kill-servers': /^(takes the writes)?$/,
+  'lose-disk': /^re-cloned, takes the writes$/,
 } as const;
 
 /** Without names and figures, and without instances that only have another share of the users. */
 function kindsOf(moved: readonly string[]): string {
   const kinds = moved
     .filter((text) => !text.includes('runs on'))
-    .map((text) => /has ended|is new|migrator was killed|takes the writes/.exec(text)?.[0] ?? text);
+    .map((text) => /has ended|is new|migrator was killed|takes the writes|re-cloned/.exec(text)?.[0] ?? text);
   return [...new Set(kinds)].toSorted().join(', ');
 }
 
@@ -207,7 +208,9 @@ describe('capacity and drill on a cluster', () => {
       await app.apply(({ database }) => (database['topology'] = 'replication'));
       await app.quiet();
     });
-    (['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers'] as const).forEach(losesNothing);
+    (['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'lose-disk'] as const).forEach(
+      losesNothing,
+    );
   });
 
   it('both refuse an App that is not there to be tested', async () => {

@@ -42,6 +42,10 @@ test('an application that hands its sessions over passes all drills', async () =
     'kill-ledger',
   ];
   assert.deepEqual([code, drills.map(({ name }) => name)], [0, names], output);
+  assert.match(output, /lose-disk is left out: it destroys data/);
+  const { code: refusal, stderr } = await app.run(['drill', 'lose-disk']);
+  assert.equal(refusal, 2, stderr);
+  assert.match(stderr, /lose-disk needs a database with `topology: replication` or `galera`; it is single/);
 });
 
 const FORGETFUL = `name: shop
@@ -82,6 +86,24 @@ for (const topology of ['replication', 'galera'])
       assert.equal(code, 0, output);
       if (name.endsWith('primary')) assert.match(String(drills[0]?.moved), /takes the writes, after/);
     }
+  });
+
+for (const topology of ['replication', 'galera'])
+  test(`with ${topology} lose-disk has each primary in turn re-clone, and keeps no data aside`, async () => {
+    await using app = await AppFolder.create(SEVERAL.replace('replication', topology));
+    await app.must('up', '--detach');
+    // The first member has its folder elsewhere than the others.
+    for (let turn = 0; turn < 2; turn += 1) {
+      const { code, drills, output } = await drill(app, 'lose-disk');
+      assert.equal(code, 0, output);
+      assert.match(String(drills[0]?.moved), /takes the writes, after (\S+),\1 has re-cloned/);
+      await app.must('database', 'status');
+    }
+    const files = readdirSync(join(app.path, '.holdfast'), { recursive: true, encoding: 'utf8' });
+    assert.deepEqual(
+      files.filter((name) => name.includes('lost-disk-')),
+      [],
+    );
   });
 
 test('what a killed drill has done ends by itself', async (t) => {

@@ -14,6 +14,7 @@ import {
 } from '../../platform/kubernetes/verbs/kill-container.ts';
 import type { ClusterLoad } from '../load/cluster-load.ts';
 import { badRelease } from './bad-release.ts';
+import { clusterDisk } from './cluster-disk.ts';
 import { whole } from './drill-application.ts';
 import { databaseHarm, harmsServers, migratorHarm, type ServerProcesses } from './drill-database.ts';
 import {
@@ -27,6 +28,7 @@ import {
 } from './drill-harm.ts';
 import { scale } from './drill-scale.ts';
 import { undoneAfter, undoneBy } from './lease.ts';
+import { loseDisk } from './lose-disk.ts';
 
 export interface DrilledCluster {
   readonly client: KubeClient;
@@ -53,6 +55,8 @@ export async function clusterHarm(cluster: DrilledCluster, name: DrillName, dril
       return scale(drilled);
     case 'kill-controller':
       return { act: () => killLeader(cluster.client, drilled.interrupted) };
+    case 'lose-disk':
+      return loseDisk(({ id }) => clusterDisk(cluster, id, drilled.interrupted), drilled);
     case 'kill-migrator':
       return migratorHarm(drilled);
     case 'kill-ledger':

@@ -91,7 +91,8 @@ function primaryOf({ database }: Status): DatabaseMember | undefined {
   return database.members?.find(({ role }) => role === 'primary');
 }
 
-function requireTopology(drill: string, { database }: Status, wanted: readonly string[]): void {
+/** @throws NothingToHarm */
+export function requireTopology(drill: string, { database }: Status, wanted: readonly string[]): void {
   if (wanted.includes(database.topology)) return;
   throw new NothingToHarm(
     `${drill} needs a database with \`topology: ${wanted.join('` or `')}\`; it is ${database.topology}`,

@@ -15,6 +15,8 @@ import {
 import { killAll, suffer, unreachable } from './drill-processes.ts';
 import { scale } from './drill-scale.ts';
 import { killController, type ControlledPlace } from './kill-controller.ts';
+import { loseDisk } from './lose-disk.ts';
+import { machineDisk } from './machine-disk.ts';
 
 /** @throws NothingToHarm */
 export function machineHarm(place: ControlledPlace, name: DrillName, drilled: Drilled): Harm | Promise<Harm> {
@@ -32,6 +34,8 @@ export function machineHarm(place: ControlledPlace, name: DrillName, drilled: Dr
       return scale(drilled);
     case 'kill-controller':
       return killController(place, drilled);
+    case 'lose-disk':
+      return loseDisk((member) => machineDisk(place.state, member.id, pidOf(member)), drilled);
     case 'kill-migrator':
       return migratorHarm(drilled);
     case 'kill-ledger':

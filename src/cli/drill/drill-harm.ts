@@ -47,6 +47,10 @@ export interface Drilled extends DrillPlace {
 export interface Harm {
   /** Resolves when nothing can reach any more what has died, or with what could not be done. */
   readonly act: () => Promise<string | undefined>;
+  /** Waits for the part of the recovery that the status does not show. Resolves with what did not recover. */
+  readonly recover?: () => Promise<string | undefined>;
+  /** Cleans up once the result is known. Resolves with a note for the user, if there is one. */
+  readonly finish?: (hasPassed: boolean) => Promise<string | undefined>;
   /** Whether the status tells of what came after it; a ready one may be from before. */
   readonly isNoticed?: (status: Status) => boolean;
   /** What it has seen itself, once it has acted. */

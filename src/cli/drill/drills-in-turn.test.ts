@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { drillsOn } from '../../drill/drills.ts';
+import { drillsOn, type Drill } from '../../drill/drills.ts';
 import type { Shown } from '../../drill/report.ts';
-import { inTurn } from './drills-in-turn.ts';
+import { inTurn, type DrillsResult } from './drills-in-turn.ts';
 
 test('the drills after one that the application has not come back from are named as left out', async () => {
   const told: string[] = [];
@@ -13,4 +13,19 @@ test('the drills after one that the application has not come back from are named
   );
   assert.deepEqual([shown.length, skipped.map(({ name }) => name)], [1, ['freeze-instance', 'restart']]);
   assert.equal(told[1], '  restart is left out: the application may not be whole after kill-instance');
+});
+
+test('a destructive drill runs only when it is the one that was named', async () => {
+  const run = (drills: readonly Drill[]): Promise<DrillsResult> =>
+    inTurn(
+      drills,
+      (drill) => Promise.resolve({ drill, outcome: {} } as Shown),
+      () => undefined,
+    );
+  const all = drillsOn('cluster');
+  assert.deepEqual(
+    (await run(all)).skipped.map(({ name }) => name),
+    ['lose-disk'],
+  );
+  assert.equal((await run(all.filter(({ name }) => name === 'lose-disk'))).shown.length, 1);
 });

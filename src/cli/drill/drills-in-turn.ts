@@ -26,7 +26,9 @@ export async function inTurn(
     // Of an application that is not whole nothing more can be said.
     const broken = shown.find(({ outcome }) => outcome.notBack !== undefined);
     try {
-      if (broken === undefined) shown.push(await carryOut(drill));
+      if (drill.isDestructive && drills.length > 1)
+        skip(drill, 'it destroys data, so it runs only by its name');
+      else if (broken === undefined) shown.push(await carryOut(drill));
       else skip(drill, `the application may not be whole after ${broken.drill.name}`);
     } catch (error) {
       if (!(error instanceof NothingToHarm) || drills.length === 1) throw error;

@@ -9,7 +9,7 @@ import { outlook } from '../../database/replication/outlook.ts';
 import { checkedWrites } from '../../drill/checked-writes.ts';
 import type { Drill } from '../../drill/drills.ts';
 import { LedgerWrites } from '../../drill/ledger-writes.ts';
-import type { Shown } from '../../drill/report.ts';
+import { hasPassed, type Shown } from '../../drill/report.ts';
 import { runDrill } from '../../drill/run-drill.ts';
 import type { Writes } from '../../drill/writes.ts';
 import { Interrupted } from '../../load/interrupted.ts';
@@ -46,10 +46,14 @@ async function withWrites(drill: Drill, place: DrillPlace): Promise<Shown> {
   const writes = await writesFor(drill, status, place);
   const drilled: Drilled = { ...place, status, ...defined({ writes }) };
   const harm = await place.harmOf(drill.name, drilled);
+  let shown: Shown | undefined;
   try {
     await writes?.start(place.interrupted);
-    return await carriedOut(drill, harm, drilled);
+    shown = await carriedOut(drill, harm, drilled);
+    return shown;
   } finally {
+    const note = await harm.finish?.(shown !== undefined && hasPassed(shown)).catch(messageOf);
+    if (note !== undefined) print(place.context, `  ${note}`, 'stderr');
     // What the drill has found counts more.
     await writes?.end(place.interrupted).catch((error: unknown) => {
       print(
@@ -99,6 +103,8 @@ async function carriedOut(drill: Drill, harm: Harm, place: Drilled): Promise<Sho
     steps,
     harm: harm.act,
     recovery: async () => {
+      const notRecovered = await harm.recover?.();
+      if (notRecovered !== undefined) return notRecovered;
       const { status, problem } = await whole(place, harm.isNoticed);
       after = status ?? before;
       return problem;

@@ -1,0 +1,44 @@
+/** A member's disk on a cluster. The StatefulSet makes a new claim and a new pod in place of those that are deleted. */
+import { OperationError } from '../../app/failure.ts';
+import type { App } from '../../app/model.ts';
+import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
+import { RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { databaseServers } from '../../platform/kubernetes/objects/names.ts';
+import { holds, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { killContainer } from '../../platform/kubernetes/verbs/kill-container.ts';
+import type { MemberDisk } from './lose-disk.ts';
+
+interface Target {
+  readonly client: KubeClient;
+  readonly app: App;
+  readonly namespace: string;
+}
+
+export function clusterDisk({ client, app, namespace }: Target, id: string, signal: AbortSignal): MemberDisk {
+  const server = databaseServers(app).find(({ pod }) => pod === id);
+  if (server === undefined) throw new OperationError(`${id} is not a member of the database of ${app.name}`);
+  const pod = { namespace, name: id };
+  const claim = { namespace, name: server.claim };
+  const claimUid = async (): Promise<string | undefined> =>
+    (await client.get(RESOURCE_TYPES.PersistentVolumeClaim, claim))?.metadata.uid;
+  let lostUid: string | undefined;
+  return {
+    lose: async () => {
+      lostUid = await claimUid();
+      if (lostUid === undefined) return `${id} has no claim ${claim.name}`;
+      // Kubernetes keeps the claim until the pod is gone.
+      await client.remove(RESOURCE_TYPES.PersistentVolumeClaim, claim, { uid: lostUid });
+      try {
+        // A primary whose pod is only deleted would have time for a switchover.
+        return await killContainer(client, { pod, container: 'database' }, signal);
+      } finally {
+        await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
+      }
+    },
+    isReplaced: async () => {
+      if ([undefined, lostUid].includes(await claimUid())) return false;
+      const found = await client.get<Pod>(RESOURCE_TYPES.Pod, pod);
+      return found !== undefined && holds(found, 'Ready');
+    },
+  };
+}
