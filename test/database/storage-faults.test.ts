@@ -1,6 +1,6 @@
 /** Volumes and leases that come back empty, older, foreign or corrupt, with real servers under writes. */
 import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -190,5 +190,38 @@ soak('a standby replays a statement of 40 MB from its relay log when the volume 
     const next = await connected(database, (await database.changed(epoch)).primary ?? '');
     assert.deepEqual((await next.query({ sql: 'SELECT COUNT(*) FROM large', rowsAsArray: true }))[0], [[40]]);
     for (const connection of [migrator, holder, next]) connection.destroy();
+  }),
+);
+
+soak('a standby whose host has lost power does not stand in for a primary whose volume is lost', () =>
+  underWrites(async (database) => {
+    const { primary, standby } = await rolesOf(database);
+    await whileDown(database, ALL, async () => {
+      await spoilVolume(database, primary, 'empty');
+      await writeFile(join(database.folder, standby, 'relay-boot-id'), 'an earlier boot');
+    });
+    await blocked(database, new RegExp(`${standby}: \\S+, relay log incomplete`));
+  }),
+);
+
+soak('a transaction that is split over two relay logs is not replayed in part', () =>
+  underWrites(async (database, writers) => {
+    await writers[Symbol.asyncDispose]();
+    const { primary, standby } = await rolesOf(database);
+    const [migrator, holder] = [
+      await connected(database, primary),
+      await connected(database, standby, 'holdfast'),
+    ];
+    await holder.query('SET GLOBAL max_relay_log_size = 4096');
+    await holder.query('LOCK TABLES app.written READ');
+    await migrator.query('INSERT INTO written SELECT -CAST(seq AS SIGNED) FROM seq_1_to_20000');
+    await whileDown(database, ALL, async () => undefined);
+    for (const connection of [migrator, holder]) connection.destroy();
+    await redundant(database);
+    const again = await connected(database, standby);
+    const sql = 'SELECT COUNT(*) FROM written WHERE id < 0';
+    assert.deepEqual((await again.query({ sql, rowsAsArray: true }))[0], [[20_000]]);
+    again.destroy();
+    assert.match(database.told(), /split over two relay logs/);
   }),
 );

@@ -193,7 +193,8 @@ export class AgentMember {
     const places = this.#members.all.flatMap(({ id, host, group }) =>
       group ? [{ id, host, ...group }] : [],
     );
-    return { ...start, provider, id: membership.self, address: hostAndPort(host, port), places };
+    const { self: id, failoverTimeout } = membership;
+    return { ...start, provider, failoverTimeout, id, address: hostAndPort(host, port), places };
   }
 
   get takesWrites(): boolean {

@@ -9,6 +9,7 @@ import type { GaleraState, MemberState, Running, Tending } from '../replication/
 import { EntryDuty } from './entry-duty.ts';
 import { groupStatus, type GroupStatus } from './group-status.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
+import { evsTimeouts } from './options.ts';
 import { positionText } from './position.ts';
 import { ToldTrouble } from './told-trouble.ts';
 import { WriterDuty } from './writer-duty.ts';
@@ -33,7 +34,9 @@ export class GaleraMember implements Tending {
   readonly #trouble = new ToldTrouble();
   #running: Running | undefined;
   #seen: Seen | undefined;
+  /** What was last stamped and set, each with the run id of the server. */
   #stamped: string | undefined;
+  #timeout: string | undefined;
   #isConnecting = false;
   #problem: string | undefined;
 
@@ -125,6 +128,7 @@ export class GaleraMember implements Tending {
   }
 
   async #tend(lease: Lease, running: Running): Promise<void> {
+    await this.#followTimeout(running);
     const status = await this.#look(lease, running);
     if (!status.isPart) await this.#writer.lose(lease);
     if (!status.isConnected) return this.#entry.findOthers(lease, running, status);
@@ -132,6 +136,14 @@ export class GaleraMember implements Tending {
     if (!status.isPart || (await this.#leaveIfCorrupt())) return;
     await this.#stamp(lease);
     await this.#writer.tend(lease, running, status, () => this.#look(lease, running));
+  }
+
+  /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
+  async #followTimeout({ session, life }: Running): Promise<void> {
+    const { timeout } = this.#parts.keeper;
+    if (this.#timeout === `${timeout} ${life}`) return;
+    this.#timeout = `${timeout} ${life}`;
+    await session.run(`SET GLOBAL wsrep_provider_options = '${evsTimeouts(timeout)}'`);
   }
 
   /** A server with corrupt data stops once an intact one is there to be cloned. @returns whether it has stopped */

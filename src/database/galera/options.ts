@@ -1,6 +1,7 @@
 /** How a server is told of its Galera cluster, as lines of its options file. Pure. */
 import { hostAndPort } from '../../app/host-and-port.ts';
 import { quotedOption } from '../option-file.ts';
+import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
 import { GROUP_CERTIFICATE } from './group-certificate.ts';
 import { positionText, type Position } from './position.ts';
 import { TRANSFER_METHOD } from './transfer.ts';
@@ -39,8 +40,7 @@ const PROVIDER = {
   'pc.wait_prim_timeout': 'PT10S',
 } as const;
 
-/** In ms. Below the shortest one, the periods that follow from it would be shorter than Galera allows. */
-const DEFAULT_FAILOVER_TIMEOUT = 2_000;
+/** In ms. Below this, the periods that follow from it would be shorter than Galera allows. */
 const SHORTEST_FAILOVER_TIMEOUT = 1_000;
 
 /**
@@ -59,7 +59,7 @@ export function evsTimeouts(timeoutMs: number): string {
 
 /** These never grow with the timeout: a member whose timeouts are still short would evict one that sends keepalives rarely. */
 function evsPeriods(timeoutMs: number): Record<string, string> {
-  const timeout = Math.min(Math.max(timeoutMs, SHORTEST_FAILOVER_TIMEOUT), DEFAULT_FAILOVER_TIMEOUT);
+  const timeout = Math.min(Math.max(timeoutMs, SHORTEST_FAILOVER_TIMEOUT), DEFAULT_TIMEOUT);
   return { 'evs.keepalive_period': period(timeout / 8), 'evs.join_retrans_period': period(timeout / 10) };
 }
 
@@ -82,15 +82,7 @@ function providerOptions(options: Readonly<Record<string, string | number>>): st
  * @param gcacheSize in bytes
  */
 export function galeraLines(options: GaleraOptions, gcacheSize: number): string {
-  const {
-    provider,
-    id,
-    address,
-    places,
-    begins,
-    position,
-    failoverTimeout = DEFAULT_FAILOVER_TIMEOUT,
-  } = options;
+  const { provider, id, address, places, begins, position, failoverTimeout = DEFAULT_TIMEOUT } = options;
   const { host = '', groupPort = 0, transferPort = 0 } = places.find((place) => place.id === id) ?? {};
   const provided = {
     base_port: groupPort,

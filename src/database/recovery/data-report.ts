@@ -63,7 +63,7 @@ function describe(data: DataReport | undefined, history: string | null): string 
     positionOf(data),
     isForeign(data, history) && 'from another database',
     data.damage !== undefined && 'corrupt',
-    data.lacksRelayLog === true && 'relay log lost',
+    data.lacksRelayLog === true && 'relay log incomplete',
   ];
   return notes.filter((note) => note !== false).join(', ');
 }

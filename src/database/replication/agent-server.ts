@@ -1,4 +1,5 @@
 /** A member's server as the child of its agent, with data of its own or copied from another member. */
+import { existsSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,13 +11,15 @@ import { blamesData, brokenTable } from '../recovery/corruption.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { volumeOf } from '../server/volume.ts';
 import { readIfThere, writeFileSafely } from '../../platform/json-file.ts';
+import { bootId } from '../../platform/process-identity.ts';
 import { CANNOT_TAKE_BACK } from '../server/diagnosis.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
+import { serverPaths } from '../single-server.ts';
 import { copiedPosition, receiveCopy, type CopyPlace } from './copy.ts';
 import type { MemberAddress, MemberServer } from './member-parts.ts';
-import { replayRelayLog } from './relay-replay.ts';
+import { relayLogs, replayRelayLog } from './relay-replay.ts';
 import { ServerSession } from './server-session.ts';
 
 /** How long a server may take to answer after its start, with a recovery before that; ms. */
@@ -124,7 +127,12 @@ export class AgentServer implements MemberServer {
   async noteHistory(history: string | null, epoch: number): Promise<void> {
     if (history === null) return;
     await writeFileSafely(this.#history, history);
+    await this.#noteBoot();
     await this.stamp(history, epoch);
+  }
+
+  async #noteBoot(): Promise<void> {
+    if ((await readIfThere(this.#boot)) !== bootId()) await writeFileSafely(this.#boot, bootId());
   }
 
   /** Members that replicate in another way must not take this for data of theirs. */
@@ -139,7 +147,17 @@ export class AgentServer implements MemberServer {
 
   async start(as: Start['as'], life: string): Promise<void> {
     const { supervisor, child, admin, signal, onStart, onStarted } = this.#parts;
-    const start = { as, life, isEncrypted: await this.#placeCertificate() };
+    const { folder } = this.#parts.place;
+    // A replica has only what a primary has sent, and discarding the end of that could drop acknowledged writes.
+    const wasReplica = (await relayLogs(folder)).length > 0;
+    const start = {
+      as: wasReplica ? 'primary' : as,
+      life,
+      isEncrypted: await this.#placeCertificate(),
+    } as const;
+    // A clean shutdown removes the pid file, and has written the relay log to the disk.
+    if (!wasReplica || !existsSync(join(serverPaths(folder).data, 'mariadbd.pid')))
+      await rm(this.#boot, { force: true });
     onStart(start);
     await supervisor.start();
     this.#stored = await this.#read();
@@ -209,6 +227,11 @@ export class AgentServer implements MemberServer {
   async replay(server: ServerSession): Promise<void> {
     const { place, socketPath, admin } = this.#parts;
     await replayRelayLog(server, { ...place, socketPath, admin: await admin() });
+    const before = await readIfThere(this.#boot);
+    // MariaDB acknowledges a write before its relay log is synced, so the end of that log lives only as long as the kernel.
+    if (before !== undefined && before !== bootId())
+      throw new OperationError('its host has gone down since, so the end of its relay log may be missing');
+    await this.#noteBoot();
   }
 
   async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
@@ -233,6 +256,11 @@ export class AgentServer implements MemberServer {
 
   get #history(): string {
     return historyFile(this.#parts.place.folder);
+  }
+
+  /** Names the boot of the host in which the relay log was last known to be complete. */
+  get #boot(): string {
+    return join(this.#parts.place.folder, 'relay-boot-id');
   }
 
   get #copied(): string {

@@ -2,7 +2,7 @@
  * Applies what a replica had received when its server ended. START SLAVE would delete it, though the replica has acknowledged
  * it (MDEV-4698).
  */
-import { readdir } from 'node:fs/promises';
+import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError } from '../../app/failure.ts';
@@ -24,11 +24,47 @@ export interface ReplayPlace extends ToolPlace {
   readonly admin: Account;
 }
 
+/** The paths of a server's relay logs, oldest first. A primary has none. */
+export async function relayLogs(folder: string): Promise<string[]> {
+  const { data } = serverPaths(folder);
+  const names = (await readdir(data).catch(() => [])).filter((name) => /^relay\.\d+$/.test(name));
+  return names.sort().map((name) => join(data, name));
+}
+
+/** A log begins with 4 magic bytes. Each event has a header of 19 bytes, with its type at offset 4 and its length at offset 9. */
+const [MAGIC, HEADER, TYPE_AT, LENGTH_AT] = [4, 19, 4, 9];
+/** Stop, rotate, format description, heartbeat, checkpoint and GTID list events belong to no transaction. */
+const PREAMBLE = new Set([3, 4, 15, 27, 161, 163]);
+const [XID, GTID] = [16, 162];
+
+/** Whether a relay log begins in the middle of a transaction, as it does after a reconnect during one. Pure. */
+export function continuesStatement(head: Buffer): boolean {
+  for (
+    let at = MAGIC;
+    at + HEADER <= head.length;
+    at += Math.max(HEADER, head.readUInt32LE(at + LENGTH_AT))
+  ) {
+    const type = head.readUInt8(at + TYPE_AT);
+    if (!PREAMBLE.has(type)) return type !== GTID && type !== XID;
+  }
+  return false;
+}
+
+async function headOf(path: string): Promise<Buffer> {
+  await using file = await open(path);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(16_384), 0, 16_384, 0);
+  return buffer.subarray(0, bytesRead);
+}
+
 /** @throws OperationError when not all of it could be applied */
 export async function replayRelayLog(server: ServerSession, place: ReplayPlace): Promise<void> {
-  const { data } = serverPaths(place.folder);
-  const logs = (await readdir(data)).filter((name) => /^relay\.\d+$/.test(name)).sort();
-  if (logs.length === 0) return;
+  const files = await relayLogs(place.folder);
+  if (files.length === 0) return;
+  for (const file of files.slice(1))
+    if (continuesStatement(await headOf(file)))
+      throw new OperationError(
+        'a transaction is split over two relay logs, and mariadb-binlog would drop a part of it',
+      );
   const applied = await server.text('@@GLOBAL.gtid_slave_pos');
   const packet = Number(await server.text('@@GLOBAL.max_allowed_packet'));
   await server.rows('SET GLOBAL max_allowed_packet = ?', [LARGEST_PACKET]);
@@ -36,7 +72,6 @@ export async function replayRelayLog(server: ServerSession, place: ReplayPlace):
     await withLogin(place, place.admin, place.socketPath, async (login) => {
       const signal = AbortSignal.timeout(TIMEOUT);
       const from = applied === '' ? [] : [`--start-position=${applied}`];
-      const files = logs.map((name) => join(data, name));
       const reader = startTool(
         ['mariadb-binlog', '--no-defaults', '--force-read', ...from, ...files],
         place,

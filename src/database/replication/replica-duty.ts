@@ -1,6 +1,7 @@
 /** What a replica does: it replicates from the member that the lease gives it, and notices when it cannot. */
 import { isDeepStrictEqual } from 'node:util';
 import { tolerateMemoryTable } from '../tables/memory-tables.ts';
+import { messageOf } from '../../app/failure.ts';
 import type { DataReport } from '../recovery/data-report.ts';
 import { ApplyLag } from './apply-lag.ts';
 import { FORKED, hasForked } from './branches.ts';
@@ -71,6 +72,7 @@ export class ReplicaDuty {
   #upstreamLag = { seconds: 0, at: -Infinity };
   /** The relay log of the server's last run could not be applied. */
   #lacksRelayLog = false;
+  #hasCaughtUp = false;
   /** Its server was the primary and has switched over, so it has every acknowledged write until another member takes writes. */
   hasAll = false;
   isReceiving = false;
@@ -92,6 +94,7 @@ export class ReplicaDuty {
     this.#tries = 0;
     this.#lag = new ApplyLag();
     this.#lacksRelayLog = false;
+    this.#hasCaughtUp = false;
     this.isReceiving = false;
     this.divergence = undefined;
     this.problem = undefined;
@@ -103,7 +106,7 @@ export class ReplicaDuty {
     this.begin();
     await server.replay(session).catch((error: unknown) => {
       this.#lacksRelayLog = true;
-      log(`what it had received cannot be applied (${String(error)})`);
+      log(`may lack transactions that it had received: ${messageOf(error)}`);
     });
   }
 
@@ -135,8 +138,10 @@ export class ReplicaDuty {
       return;
     }
     await this.#follow(lease, running);
-    if (!this.#mayLack && (stored.epoch ?? -1) < lease.epoch)
+    const isRestored = this.#lacksRelayLog && this.#hasCaughtUp;
+    if (!this.#mayLack && (isRestored || (stored.epoch ?? -1) < lease.epoch))
       await this.#parts.server.noteHistory(lease.history, lease.epoch);
+    if (isRestored) this.#lacksRelayLog = false;
   }
 
   /** Until the next `tend`. */
@@ -205,8 +210,7 @@ export class ReplicaDuty {
     const applied = sequenceOf(await appliedPosition(session));
     this.#lag.note({ received: sequenceOf(status.received), applied }, clock());
     // Once it has caught up, it has again whatever its lost relay log held.
-    if (applied >= sequenceOf(lease.position) && !this.#mayLack && status.behind === 0)
-      this.#lacksRelayLog = false;
+    this.#hasCaughtUp = applied >= sequenceOf(lease.position) && !this.#mayLack && status.behind === 0;
     const seconds = upstream.id === lease.primary ? 0 : ((await ask(upstream))?.behind ?? 0);
     this.#upstreamLag = { seconds, at: clock() };
   }

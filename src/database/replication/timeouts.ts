@@ -47,8 +47,8 @@ export function factorFor(delay: number, timeout: number): number {
 const WINDOW = 30_000;
 /** A process that was frozen once or twice says nothing about the load, so this many of the longest delays are ignored. */
 const OUTLIERS = 2;
-/** Shorter delays are normal and not kept; ms. */
-const NORMAL = 20;
+/** Shorter delays occur on any busy host, where the default timeout still holds; ms. */
+const NORMAL = 100;
 
 /** How late this process has run its timers recently. */
 export class SchedulingDelay {
