@@ -46,7 +46,10 @@ test('writes wait for a replica', async () => {
       async () => ((await admin.query(waited, [connection.threadId, WAITS]))[0] as unknown[]).length > 0,
     );
     admin.destroy();
-    assert.match(outlook('replication', await database.lease()).sentence, /each write waits/);
+    await until(
+      () => `status says so: ${database.told()}`,
+      async () => /each write waits/.test(outlook('replication', await database.lease()).sentence),
+    );
     assert.equal(await Promise.race([write, Promise.resolve('waits')]), 'waits');
     for (const { id } of database.members) if (id !== (await database.lease()).primary) database.start(id);
     assert.equal(await write, 'made');

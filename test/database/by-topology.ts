@@ -2,6 +2,7 @@
 import { createConnection, type Connection } from 'mysql2/promise';
 import type { SeveralServers } from '../../src/app/several-servers.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { connected } from './connected.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 
@@ -75,4 +76,24 @@ export async function changed(database: ReplicatedDatabase, topology: SeveralSer
     },
   );
   await database.healthy();
+}
+
+/**
+ * Nobody acknowledges the primary's writes, and the standby's server keeps running, so that it can take over later.
+ * @returns what brings the replicas back
+ */
+export async function deafenReplicas(database: ReplicatedDatabase): Promise<() => void> {
+  const { primary, standby } = await database.healthy();
+  const thirds = database.members.map(({ id }) => id).filter((id) => id !== primary && id !== standby?.id);
+  await Promise.all(thirds.map((id) => endAgent(database, id, 'SIGKILL')));
+  const [agent, server] = [
+    database.agents.get(standby?.id ?? ''),
+    await connected(database, standby?.id ?? '', 'holdfast'),
+  ];
+  agent?.kill('SIGSTOP');
+  await server.query('STOP SLAVE IO_THREAD').finally(() => server.destroy());
+  return () => {
+    agent?.kill('SIGCONT');
+    for (const id of thirds) database.start(id);
+  };
 }

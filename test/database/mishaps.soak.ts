@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sequenceOf } from '../../src/database/replication/gtid.ts';
 import type { Lease } from '../../src/database/replication/lease.ts';
-import { begin } from './by-topology.ts';
+import { begin, deafenReplicas } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { SmallDisk } from './small-disk.ts';
@@ -202,12 +202,11 @@ test('the primary ends with a change of the schema that nobody has acknowledged,
   ];
   const answer = async (sql: string): Promise<string> => JSON.stringify((await admin.query(sql))[0]);
   for (let id = 1; id <= 20; id += 1) await migrator.query('INSERT INTO written VALUES (?)', [id]);
-  const replicas = others(database, lease);
   // Only one write gets into the log behind one that waits. A heartbeat on a new connection must not take that place.
   await admin.query(
     "SET STATEMENT sql_log_bin = 0 FOR ALTER USER 'holdfast-heartbeat'@'127.0.0.1' ACCOUNT LOCK",
   );
-  await Promise.all(replicas.map((id) => end(database, id)));
+  const resume = await deafenReplicas(database);
   await until(
     () => 'a heartbeat waits',
     async () => (await answer('SHOW PROCESSLIST')).includes('semi-sync ACK'),
@@ -219,7 +218,7 @@ test('the primary ends with a change of the schema that nobody has acknowledged,
     async () => (await answer('SELECT @@gtid_binlog_pos')) !== before,
   );
   await end(database, primary);
-  for (const id of replicas) database.start(id);
+  resume();
   await database.changed(lease.epoch);
   database.start(primary);
   await follows(database, primary);

@@ -5,7 +5,7 @@ import { readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
-import { begin, endAgent } from './by-topology.ts';
+import { begin, deafenReplicas, endAgent } from './by-topology.ts';
 import { connected, isAnybody } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
@@ -72,8 +72,7 @@ test('a waiting commit that KILL QUERY lets through frees no other write, and is
     await connected(database, id),
     await connected(database, id),
   ];
-  const replicas = database.members.map((member) => member.id).filter((other) => other !== id);
-  await Promise.all(replicas.map((other) => endAgent(database, other, 'SIGKILL')));
+  const resume = await deafenReplicas(database);
   let isLetThrough = false;
   first.query('INSERT INTO written VALUES (4711)').then(
     () => (isLetThrough = true),
@@ -101,7 +100,7 @@ test('a waiting commit that KILL QUERY lets through frees no other write, and is
   await endAgent(database, id, 'SIGKILL');
   assert.equal(await later, 'cut');
 
-  for (const other of replicas) database.start(other);
+  resume();
   const next = await connected(database, (await database.changed(epoch)).primary ?? '');
   assert.deepEqual(await rowsOf(next, 'SELECT id FROM written'), []);
   next.destroy();

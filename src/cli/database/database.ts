@@ -9,7 +9,7 @@ import { connectionUrl } from '../../database/connection-url.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { LeaseStore } from '../../database/replication/lease-store.ts';
-import { outlook } from '../../database/replication/outlook.ts';
+import { outlook, type Outlook } from '../../database/replication/outlook.ts';
 import type { DatabaseMember } from '../../platform/observation.ts';
 import { readIfThere } from '../../platform/json-file.ts';
 import { DATABASE_PROXY, isDatabaseServer } from '../../platform/machine/process-record.ts';
@@ -25,11 +25,7 @@ import { controlOf, notRunning, placeOf, requireRunning } from '../verb-context.
 export async function databaseStatus(options: CommonOptions, context: VerbContext): Promise<number> {
   const database = await statusOf(options, context);
   const lease = hasSeveralServers(database) ? await leaseOf(options, context) : undefined;
-  const { sentence, isSafe, failoverSeconds } = outlook(
-    database.topology,
-    lease,
-    standbyLag(database, lease),
-  );
+  const { sentence, isSafe, failoverSeconds } = outlookOf(database, lease);
   if (options.json === true) {
     const standby = lease && { standby: lease.standby?.id ?? null };
     printJson(context, { ...database, ...standby, isSafe, failoverSeconds, outlook: sentence });
@@ -37,8 +33,11 @@ export async function databaseStatus(options: CommonOptions, context: VerbContex
   return isSafe ? 0 : EXIT_FAILED;
 }
 
-function standbyLag({ members = [] }: Status['database'], lease: Lease | undefined): number | undefined {
-  return members.find(({ id }) => id === lease?.standby?.id)?.behind;
+/** The members' own reports are newer than the lease, which names a standby that has stopped until the primary replaces it. */
+function outlookOf({ topology, members = [] }: Status['database'], lease: Lease | undefined): Outlook {
+  const standby = members.find(({ id }) => id === lease?.standby?.id);
+  const isDown = lease !== undefined && standby !== undefined && standby.state !== 'ready';
+  return outlook(topology, isDown ? { ...lease, standby: null } : lease, standby?.behind);
 }
 
 export async function statusOf(options: CommonOptions, context: VerbContext): Promise<Status['database']> {
