@@ -76,6 +76,7 @@ export async function runApplication(place: ApplicationPlace): Promise<RunningAp
   const machine = await holdMachine(place);
   if (machine === undefined) return undefined;
   try {
+    await machine.platform.takeControl();
     const controller = new Controller(machine.platform, fileSettings(place.state));
     await controller.wishes.open();
     // As in a running application, an `up` tries at once whatever failed before it.

@@ -38,7 +38,6 @@ export async function initialiseDataFolder(options: DataFolderOptions): Promise<
   const installer = requireProgram('mariadb-install-db', options.searchPath);
   requireProgram('mariadbd', options.searchPath);
   const parent = dirname(folder);
-  await mkdir(parent, { recursive: true, mode: 0o700 });
   signal.throwIfAborted();
   const unfinished = await unfinishedFolder(folder);
   // In a folder that it shares, another server that starts would remove its temporary tables.
@@ -136,6 +135,7 @@ function leftoverPrefix(folder: string): string {
  */
 export async function unfinishedFolder(folder: string): Promise<string> {
   const [parent, prefix] = [dirname(folder), leftoverPrefix(folder)];
+  await mkdir(parent, { recursive: true, mode: 0o700 });
   for (const name of await readdir(parent))
     if (name.startsWith(prefix)) await rm(join(parent, name), { recursive: true, force: true });
   return mkdtemp(join(parent, prefix));

@@ -2,6 +2,7 @@
  * Looks after one MariaDB of Holdfast's own, wherever it runs: starts it, asks whether it answers, keeps its accounts as
  * they are wanted, and ends it. `observe` says when it is to be started; whoever has the supervisor does that.
  */
+import { mkdir } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { accountsChangeSql, accountsSql, type DatabaseAccounts } from '../accounts.ts';
@@ -106,6 +107,8 @@ export class ServerSupervisor {
       if (this.#given === undefined) throw error;
       return this.#given;
     });
+    // The folder may have been removed since the last start.
+    await mkdir(place.folder, { recursive: true, mode: 0o700 });
     const { command, version } = await prepareServer(place, wanted, signal);
     this.version = version;
     await process.start(command);

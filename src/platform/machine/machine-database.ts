@@ -4,6 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../app/defined.ts';
 import { OperationError } from '../../app/failure.ts';
@@ -21,10 +22,11 @@ import { PreparationOutdated } from '../platform.ts';
 import { logFile } from './machine-instances.ts';
 import { MachineMembers } from './machine-members.ts';
 import type { PreparedMembers } from './member-processes.ts';
+import { keepLayout, migrateLayout, removeLease } from './database-layout.ts';
 import type { DatabaseParts } from './database-parts.ts';
 import type { ProcessTable } from './process-table.ts';
 import { DATABASE } from './process-record.ts';
-import { leaseFolder, type StateFolder } from './state-folder.ts';
+import type { StateFolder } from './state-folder.ts';
 import { endedUnheard, takenPort } from './taken-port.ts';
 
 /** The database of a prepared application. Holds passwords. */
@@ -40,6 +42,7 @@ const HOST = '127.0.0.1';
 const PROBE_TIMEOUT = 2_000;
 /** How long a shutdown may take before it is ended by force, after which the redo log restores the data; ms. */
 const SHUTDOWN_TIMEOUT = 60_000;
+const UPKEEP_INTERVAL_MS = 1_000;
 
 export class MachineDatabase {
   readonly #table: ProcessTable;
@@ -58,6 +61,24 @@ export class MachineDatabase {
     this.#onChange = onChange;
     this.#servers = new Map([DATABASE].map((id) => [id, this.#supervisor(id, parts)]));
     this.#members = new MachineMembers(parts, onChange, this.#end.signal);
+  }
+
+  /** Migrates the state folder, and looks after it from then on. A dry run does not call this. */
+  async takeControl(): Promise<void> {
+    await migrateLayout(this.#state, !this.#members.isRunning);
+    void this.#keepUp(this.#end.signal);
+  }
+
+  async #keepUp(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      // What fails here is tried again, and is reported by the next start of a server.
+      await this.#upkeep().catch(() => undefined);
+      await delay(UPKEEP_INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
+    }
+  }
+
+  async #upkeep(): Promise<void> {
+    if (this.#members.isRunning) keepLayout(this.#state);
   }
 
   async observe(prepared: PreparedDatabase): Promise<DatabaseObservation> {
@@ -88,7 +109,7 @@ export class MachineDatabase {
     // One of several goes on alone.
     await this.#members.leaveToFirst(this.#end.signal);
     // What is written from now on no other server has, whatever was agreed on when there were several.
-    await rm(leaseFolder(this.#state), { recursive: true, force: true });
+    removeLease(this.#state);
     await rm(historyFile(this.#state.database), { force: true });
     if (await this.#isOutdated())
       await this.#servers.get(id)?.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);

@@ -15,6 +15,7 @@ import { ServerWatch } from '../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { serverPaths } from '../../database/single-server.ts';
 import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../observation.ts';
+import { keepLayout } from './database-layout.ts';
 import type { DatabaseParts } from './database-parts.ts';
 import {
   HOST,
@@ -113,6 +114,7 @@ export class MachineMembers {
     if (prepared === undefined || this.#isCurrent(id, prepared)) return;
     // What runs by itself, or for others, goes on as a member with its data.
     if (this.#parts.table.isRunning(id)) await this.#end(id, this.#signal);
+    keepLayout(this.#parts.state);
     if (id === DATABASE_PROXY) return startProxy(this.#parts, prepared);
     const member = prepared.members.find((candidate) => candidate.id === id);
     this.#watches.get(id)?.beginAnew();

@@ -90,6 +90,11 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     this.#logTimer = keepLogsBounded(files, () => this.#app?.logs.size);
   }
 
+  /** Migrates a state folder of an earlier release. Call it after `open`, before any step is carried out. */
+  takeControl(): Promise<void> {
+    return this.#database.takeControl();
+  }
+
   /** From now on `from` values come from this shell, where it has them. */
   useShell(shell: Readonly<Record<string, string>>): void {
     this.#shell = { ...this.#shell, ...shell };

@@ -9,6 +9,7 @@ import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
 import { ownCompiledCode, ownProgram } from '../own-program.ts';
 import { requireProgram } from '../programs.ts';
 import type { DatabaseParts } from './database-parts.ts';
+import { moveIdentity } from './database-layout.ts';
 import { logFile } from './machine-instances.ts';
 import { DATABASE, DATABASE_PROXY, type ProcessRecord } from './process-record.ts';
 import { leaseFolder, type StateFolder } from './state-folder.ts';
@@ -27,6 +28,8 @@ export interface PreparedMembers {
 export const HOST = '127.0.0.1';
 /** Marks the record of an agent, by how its servers copy each other. A server that was started without one has to be started anew. */
 const AGENTS = { replication: 'agent', galera: 'galera' } as const;
+/** Raise one when an upgrade has to replace the running processes of an earlier release. */
+const REVISIONS = { agent: 2, proxy: 2 } as const;
 
 export async function startAgent(
   parts: DatabaseParts,
@@ -37,6 +40,7 @@ export async function startAgent(
   const { id, port, agentPort, group } = member;
   const groupPorts = group && [group.groupPort, group.transferPort];
   const { accounts, memory, members } = prepared;
+  moveIdentity(state, id);
   await table.start(
     {
       id,
@@ -50,7 +54,8 @@ export async function startAgent(
     {
       program: process.execPath,
       args: [ownProgram, 'agent'],
-      cwd: state.database,
+      // A member's own folder may be removed or replaced while its agent runs.
+      cwd: state.root,
       output: logFile(state.logs, id),
       env: {
         PATH: searchPath,
@@ -74,13 +79,13 @@ export async function startAgent(
 }
 
 /** The first one has the data that a single server had. */
-export function memberFolder({ database }: StateFolder, id: string): string {
-  return id === DATABASE ? database : join(database, 'members', id);
+export function memberFolder({ database, databaseMembers }: StateFolder, id: string): string {
+  return id === DATABASE ? database : join(databaseMembers, id);
 }
 
 export async function startProxy(parts: DatabaseParts, prepared: PreparedMembers): Promise<void> {
   const { table, state, searchPath } = parts;
-  const file = join(state.database, 'proxy.cfg');
+  const file = join(state.root, 'database-proxy.cfg');
   await writeProxyFiles(file, { ...prepared, host: HOST });
   await table.start(
     {
@@ -93,7 +98,7 @@ export async function startProxy(parts: DatabaseParts, prepared: PreparedMembers
     {
       program: requireProgram('haproxy', searchPath),
       args: ['-db', '-f', file],
-      cwd: state.database,
+      cwd: state.root,
       output: logFile(state.logs, DATABASE_PROXY),
       env: { PATH: searchPath },
     },
@@ -105,14 +110,14 @@ export function isOfAgent({ template = '' }: ProcessRecord): boolean {
   return Object.values(AGENTS).some((kind) => template.startsWith(kind));
 }
 
-/** An agent is told who the others are when it is started. One of an earlier version does not speak encrypted with them. */
+/** Identifies what an agent or the proxy is told when it is started. Another one replaces the process. */
 export function templateOf(id: string, { topology, members, memory, writesAlone }: PreparedMembers): string {
   // Replicas have ports of a Galera cluster only while they still are one.
   const known = members.map(({ group, ...member }) => ({
     ...member,
     ...(topology === 'galera' ? { group } : {}),
   }));
-  const speaks = id === DATABASE_PROXY ? [] : ['encrypted'];
-  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), ...speaks]);
+  const revision = id === DATABASE_PROXY ? REVISIONS.proxy : REVISIONS.agent;
+  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), revision]);
   return `${AGENTS[topology]}-${createHash('sha256').update(told).digest('hex').slice(0, 16)}`;
 }

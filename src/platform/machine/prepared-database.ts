@@ -33,7 +33,7 @@ import type { PreparedDatabase } from './machine-database.ts';
 import { DATABASE, DATABASE_PROXY, isDatabaseServer, type ProcessRecord } from './process-record.ts';
 import type { ProcessTable } from './process-table.ts';
 import { generatedSecret, generatedValue } from './secret-store.ts';
-import { leaseFolder, type StateFolder } from './state-folder.ts';
+import { identityFile, leaseFolder, type StateFolder } from './state-folder.ts';
 
 const HOST = '127.0.0.1';
 
@@ -122,7 +122,7 @@ async function severalServers(
   for (const id of serverIds(own)) {
     const port = await portOf(id, 'port', kept);
     const agentPort = await portOf(id, 'sessionPort', kept);
-    const identity = join(around.state.database, `${id}.identity`);
+    const identity = identityFile(around.state, id);
     const group = isCluster ? { group: await groupOf(id, kept) } : {};
     members.push({ id, host: HOST, port, agentPort, identity, ...group });
   }
@@ -211,10 +211,11 @@ function urlOf({ database }: DatabaseAccounts, login: Account, port: number): st
 }
 
 async function keepDatabaseName(state: StateFolder, name: string): Promise<void> {
-  const file = join(state.database, 'name');
-  const kept = (await readIfThere(file))?.trim();
-  if (kept === undefined) return writeFileSafely(file, `${name}\n`);
-  requireSameName(kept, name);
+  const file = join(state.root, 'database-name');
+  const kept = await readIfThere(file);
+  // State version 1 had it in the first member's folder.
+  requireSameName((kept ?? (await readIfThere(join(state.database, 'name'))))?.trim(), name);
+  if (kept === undefined) await writeFileSafely(file, `${name}\n`);
 }
 
 function runs(table: ProcessTable): boolean {

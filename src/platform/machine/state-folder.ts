@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { stateVersion } from './state-version.ts';
 
 /** The longest path of a Unix socket that every program takes (sun_path holds 108 bytes with its end). */
 const SOCKET_PATH_BYTES = 100;
@@ -22,7 +23,14 @@ export interface StateFolder {
   /** Made by Holdfast: passwords and generated values. */
   readonly generated: string;
   readonly routing: string;
+  /** The single server, or the first member. */
   readonly database: string;
+  /** The other members, a folder each. */
+  readonly databaseMembers: string;
+  /** Read it by `leaseFolder`. */
+  readonly databaseLease: string;
+  /** The last stamp that was seen in the data (data-stamp.ts). */
+  readonly databaseRecord: string;
   /** What migrations did on a shadow; can be removed at any time. */
   readonly rehearsals: string;
   /** Where services for Node keep compiled code for their next start; can be removed at any time. */
@@ -57,15 +65,28 @@ export function stateFolder(
     generated: join(root, 'generated'),
     routing: join(root, 'routing'),
     database: join(root, 'database'),
+    databaseMembers: join(root, 'database-members'),
+    databaseLease: join(root, 'database-lease'),
+    databaseRecord: join(root, 'database-record.json'),
     rehearsals: join(root, 'rehearsals'),
     compiled: join(root, 'compiled'),
     sockets: fits ? inside : short,
   };
 }
 
-/** Who takes writes of a database with several servers. */
+/** Who takes writes of a database with several servers; also of a state folder that is not migrated yet. */
 export function leaseFolder(state: StateFolder): string {
-  return join(state.database, 'lease');
+  return stateVersion(state.root) === 1 ? formerPlaces(state).lease : state.databaseLease;
+}
+
+/** Where state version 1 kept the lease and the other members. */
+export function formerPlaces({ database }: StateFolder): { lease: string; members: string } {
+  return { lease: join(database, 'lease'), members: join(database, 'members') };
+}
+
+/** Names the process of a member's server, by which the other members see that it has ended. */
+export function identityFile({ processes }: StateFolder, id: string): string {
+  return join(processes, `${id}.identity`);
 }
 
 /** Where the control socket of a running application listens. */

@@ -52,8 +52,9 @@ export async function isCopy(state: StateFolder): Promise<boolean> {
 export async function refuseLinkedCopy(state: StateFolder): Promise<void> {
   if (!(await isCopy(state))) return;
   const lock = await stat(state.lock).catch(ignoreMissing);
+  const { database, databaseMembers, databaseLease, routing, processes, logs, generated } = state;
   const links = await Promise.all(
-    [state.database, state.routing, state.processes, state.logs, state.generated].map(async (path) =>
+    [database, databaseMembers, databaseLease, routing, processes, logs, generated].map(async (path) =>
       (await lstat(path).catch(ignoreMissing))?.isSymbolicLink() === true ? [basename(path)] : [],
     ),
   );

@@ -33,7 +33,7 @@ export function whoseBy(used: readonly UsedFolder[], root: string, hasRecord: bo
 
 /** The state folder that a folder is part of, if it is part of one. */
 function homeOf({ path, isRemoved }: UsedFolder): { path: string; isRemoved: boolean }[] {
-  const [, home] = /^(.*\/\.holdfast)\/(?:logs|routing|database|database\/data)$/.exec(path) ?? [];
+  const [, home] = /^(.*\/\.holdfast)(?:\/(?:logs|routing|database|database\/data))?$/.exec(path) ?? [];
   return home === undefined ? [] : [{ path: home, isRemoved }];
 }
 
@@ -68,7 +68,7 @@ type OwnFolders = ReadonlyMap<string, 'state' | 'application'>;
 function ownFolders(state: StateFolder): OwnFolders {
   const own = [
     [dirname(state.root), 'application'] as const,
-    ...[state.logs, state.routing, state.database, join(state.database, 'data')].map(
+    ...[state.root, state.logs, state.routing, state.database, join(state.database, 'data')].map(
       (path) => [path, 'state'] as const,
     ),
   ];
