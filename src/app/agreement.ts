@@ -162,7 +162,7 @@ function aboutDatabase(data: unknown): Finding[] {
   if (topology !== 'single' && topology !== 'replication' && topology !== 'galera') return [];
   const one = 'topology single is one server; several need topology replication or galera';
   return [
-    ...(topology === 'single' ? refused(data, ['database'], ['instances', 'withoutReplicas'], one) : []),
+    ...(topology === 'single' ? refused(data, ['database'], OF_SEVERAL_SERVERS, one) : []),
     ...(topology === 'galera' ? aboutGalera(data) : []),
     ...refused(data, ['database'], ['url', 'replicas'], 'only topology external has it'),
     ...aboutDefaultName(data),
@@ -185,10 +185,11 @@ function aboutGalera(data: unknown): Finding[] {
   return [...findings, { path: ['database', 'instances'], part: 'value', message, expected }];
 }
 
+const OF_SEVERAL_SERVERS = ['instances', 'withoutReplicas', 'failoverTimeout'];
+
 /** Keys of a server that Holdfast runs. */
 const OF_OWN_SERVER = [
-  'instances',
-  'withoutReplicas',
+  ...OF_SEVERAL_SERVERS,
   'name',
   'memory',
   'storage',

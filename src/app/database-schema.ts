@@ -1,7 +1,7 @@
 /** The schema of the database and of the migrations. */
 import { z } from 'zod';
 import { resources } from './resources-schema.ts';
-import { filePath, group, imageName, label, objectName, size, text } from './schema-terms.ts';
+import { durationWithin, filePath, group, imageName, label, objectName, size, text } from './schema-terms.ts';
 import { replicasSource, urlSource } from './value-source.ts';
 
 export const database = group('topology and more', {
@@ -22,6 +22,11 @@ export const database = group('topology and more', {
     .enum(['wait', 'write'], { error: 'wait or write' })
     .optional()
     .describe('Whether writes wait while no replica can acknowledge them, or are made at the primary alone.'),
+  failoverTimeout: durationWithin('1s', '60s', '2s')
+    .optional()
+    .describe(
+      'How long the primary of several servers may be unresponsive before a failover; 2s without it.',
+    ),
   name: text('a name of at most 64 letters, digits and _, not one of the server itself', {
     pattern: /^[A-Za-z0-9_]+$/,
     longest: 64,

@@ -114,6 +114,8 @@ export interface OwnDatabase {
   readonly instances: number;
   /** Writes that no replica can acknowledge are made all the same; otherwise they wait. */
   readonly writesAlone?: true;
+  /** How long the primary may be unresponsive before a failover, if the file says it; ms. */
+  readonly failoverTimeout?: number;
   /** Schema name inside the server. */
   readonly name: string;
   /** InnoDB buffer pool in bytes. */

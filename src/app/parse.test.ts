@@ -553,6 +553,18 @@ test('a Galera cluster has an odd number of servers', () => {
   assert.equal(database?.topology === 'galera' && database.instances, 3);
 });
 
+test('only several servers have a failover timeout, from 1s to 60s', () => {
+  const file = (database: string): string => withTop(`database: { topology: ${database} }`);
+  assertProblem(file('single, failoverTimeout: 5s'), '5:31  database.failoverTimeout: remove it');
+  for (const wrong of ['999ms', '61s'])
+    assertProblem(
+      file(`galera, failoverTimeout: ${wrong}`),
+      '5:48  database.failoverTimeout: expected a duration from 1s to 60s',
+    );
+  const { database } = parseApp(file('replication, failoverTimeout: 1m'), 'holdfast.yaml');
+  assert.equal(database?.topology === 'replication' && database.failoverTimeout, 60_000);
+});
+
 test('what is designed but not built is refused with a word of its own', () => {
   const cases: [text: string, path: string, word: string][] = [
     [

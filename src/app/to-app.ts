@@ -139,7 +139,7 @@ function toRoutes(file: AppFile): Route[] {
 const SERVERS = 3;
 
 function toDatabase(database: NonNullable<AppFile['database']>, appName: string): Database {
-  const { topology, name = defaultDatabaseName(appName), resources, ...server } = database;
+  const { topology, name = defaultDatabaseName(appName), resources, failoverTimeout, ...server } = database;
   if (topology === 'external') return toExternal(database);
   const { memory, storage, storageClass, existingSecret, withoutReplicas, instances = SERVERS } = server;
   return {
@@ -149,7 +149,7 @@ function toDatabase(database: NonNullable<AppFile['database']>, appName: string)
     memory,
     storage,
     ...(withoutReplicas === 'write' ? { writesAlone: true } : {}),
-    ...defined({ storageClass, existingSecret, resources: toResources(resources) }),
+    ...defined({ failoverTimeout, storageClass, existingSecret, resources: toResources(resources) }),
   };
 }
 

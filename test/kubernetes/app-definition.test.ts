@@ -183,6 +183,7 @@ const STATUS: Complete<Status> = {
         problem: 'none',
         gtid: '0-1-2',
         behind: 1,
+        warnings: ['its volume is 80 % full'],
       } satisfies Complete<NonNullable<Status['database']['members']>[number]>,
     ],
   } satisfies Complete<Status['database']>,

@@ -481,6 +481,10 @@ spec:
                         - wait
                         - write
                       description: Whether writes wait while no replica can acknowledge them, or are made at the primary alone.
+                    failoverTimeout:
+                      type: string
+                      pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                      description: How long the primary of several servers may be unresponsive before a failover; 2s without it.
                     name:
                       type: string
                       pattern: ^[A-Za-z0-9_]+$
@@ -589,6 +593,8 @@ spec:
                       message: "with topology external the server is your own: only url and replicas can stand beside it"
                     - rule: self.topology in ['replication', 'galera'] || !has(self.instances)
                       message: "instances: only topology replication and galera have several servers"
+                    - rule: self.topology in ['replication', 'galera'] || !has(self.failoverTimeout)
+                      message: "failoverTimeout: only topology replication and galera have it"
                     - rule: self.topology == 'replication' || !has(self.withoutReplicas)
                       message: "withoutReplicas: only topology replication has it"
                     - rule: self.topology != 'galera' || !has(self.instances) || self.instances % 2 == 1
@@ -966,6 +972,12 @@ spec:
                             type: integer
                             format: int64
                             description: By how many seconds a replica is behind.
+                          warnings:
+                            type: array
+                            items:
+                              type: string
+                              description: What works for now and needs attention.
+                            x-kubernetes-list-type: atomic
                       x-kubernetes-list-type: atomic
                     problem:
                       type: string

@@ -20,6 +20,8 @@ export interface PreparedMembers {
   readonly accounts: DatabaseAccounts;
   readonly members: readonly MemberSettings[];
   readonly writesAlone: boolean;
+  /** If the file says it; ms. */
+  readonly failoverTimeout?: number;
   /** Where the proxy listens. */
   readonly writePort: number;
   readonly readPort: number;
@@ -39,7 +41,7 @@ export async function startAgent(
   const { table, state, searchPath } = parts;
   const { id, port, agentPort, group } = member;
   const groupPorts = group && [group.groupPort, group.transferPort];
-  const { accounts, memory, members } = prepared;
+  const { accounts, memory, members, failoverTimeout } = prepared;
   moveIdentity(state, id);
   await table.start(
     {
@@ -73,6 +75,7 @@ export async function startAgent(
         HOLDFAST_MEMBERS: JSON.stringify(members),
         HOLDFAST_LEASE_FOLDER: leaseFolder(state),
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
+        ...(failoverTimeout === undefined ? {} : { HOLDFAST_FAILOVER_TIMEOUT: `${failoverTimeout}ms` }),
       },
     },
   );
@@ -111,13 +114,14 @@ export function isOfAgent({ template = '' }: ProcessRecord): boolean {
 }
 
 /** Identifies what an agent or the proxy is told when it is started. Another one replaces the process. */
-export function templateOf(id: string, { topology, members, memory, writesAlone }: PreparedMembers): string {
+export function templateOf(id: string, prepared: PreparedMembers): string {
+  const { topology, members, memory, writesAlone, failoverTimeout } = prepared;
   // Replicas have ports of a Galera cluster only while they still are one.
   const known = members.map(({ group, ...member }) => ({
     ...member,
     ...(topology === 'galera' ? { group } : {}),
   }));
   const revision = id === DATABASE_PROXY ? REVISIONS.proxy : REVISIONS.agent;
-  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), revision]);
+  const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), revision, failoverTimeout]);
   return `${AGENTS[topology]}-${createHash('sha256').update(told).digest('hex').slice(0, 16)}`;
 }

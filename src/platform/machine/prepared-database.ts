@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { defined } from '../../app/defined.ts';
 import { hostAndPort } from '../../app/host-and-port.ts';
 import { UserError } from '../../app/failure.ts';
 import type { App, ExternalDatabase, OwnDatabase } from '../../app/model.ts';
@@ -142,6 +143,7 @@ async function severalServers(
       accounts,
       members,
       writesAlone: own.writesAlone === true,
+      ...defined({ failoverTimeout: own.failoverTimeout }),
       writePort,
       readPort,
     },

@@ -107,6 +107,10 @@ export const SPEC_RULES: RulesByPath = {
       message: 'instances: only topology replication and galera have several servers',
     },
     {
+      rule: "self.topology in ['replication', 'galera'] || !has(self.failoverTimeout)",
+      message: 'failoverTimeout: only topology replication and galera have it',
+    },
+    {
       rule: "self.topology == 'replication' || !has(self.withoutReplicas)",
       message: 'withoutReplicas: only topology replication has it',
     },

@@ -50,6 +50,7 @@ export function statusSchema(): object {
           problem: text('What is wrong.'),
           gtid: text('Up to where it has the writes.'),
           behind: number('By how many seconds a replica is behind.'),
+          warnings: list(text('What works for now and needs attention.')),
         }),
       ),
     }),

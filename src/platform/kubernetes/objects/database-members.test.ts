@@ -21,3 +21,12 @@ test('one server of a database may be evicted at a time, and none while the prim
   assert.equal(mayBeEvicted(NO_LEASE), 1);
   assert.equal(mayBeEvicted(undefined), 1);
 });
+
+test('members are told the failover timeout only when the file has it', () => {
+  const objects = (more: object): string => {
+    const app = appFromData({ ...FULL, database: { topology: 'galera', ...more } });
+    return JSON.stringify(foundation(app, surroundings()));
+  };
+  assert.doesNotMatch(objects({}), /HOLDFAST_FAILOVER_TIMEOUT/);
+  assert.match(objects({ failoverTimeout: '5s' }), /"HOLDFAST_FAILOVER_TIMEOUT","value":"5000ms"/);
+});

@@ -24,6 +24,7 @@ const START = 60;
 export function membersOf(app: App): MembersDifference | undefined {
   if (!hasSeveralServers(app.database)) return undefined;
   const { database } = namesOf(app.name);
+  const { failoverTimeout } = app.database;
   const members = databaseServers(app).map(({ pod }): MemberSettings => ({
     id: pod,
     host: `${pod}.${database}`,
@@ -52,6 +53,9 @@ export function membersOf(app: App): MembersDifference | undefined {
       { name: 'HOLDFAST_TOPOLOGY', value: app.database.topology },
       { name: 'HOLDFAST_MEMBERS', value: JSON.stringify(members) },
       ...(app.database.writesAlone === true ? [{ name: 'HOLDFAST_WITHOUT_REPLICAS', value: 'write' }] : []),
+      ...(failoverTimeout === undefined
+        ? []
+        : [{ name: 'HOLDFAST_FAILOVER_TIMEOUT', value: `${failoverTimeout}ms` }]),
       field('HOLDFAST_MEMBER', 'metadata.name'),
       field('POD_IP', 'status.podIP'),
       field('HOLDFAST_NODE', 'spec.nodeName'),
