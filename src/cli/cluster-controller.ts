@@ -11,6 +11,7 @@ import { OperationError, UserError } from '../app/failure.ts';
 import { inClusterConnection } from '../platform/kubernetes/api/connection.ts';
 import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
 import { kubeconfigConnection } from '../platform/kubernetes/api/kubeconfig.ts';
+import { askAgent } from '../platform/kubernetes/database/single-agents.ts';
 import type { Images } from '../platform/kubernetes/objects/pod-parts.ts';
 import { routerStates } from '../platform/kubernetes/router-states.ts';
 import { controlCluster, type ControllerParts } from './cluster-leadership.ts';
@@ -42,6 +43,7 @@ export async function clusterController(context: VerbContext): Promise<number> {
     ipv6: isIPv6(env['KUBERNETES_SERVICE_HOST'] ?? ''),
     identity: env['POD_NAME'] ?? `holdfast-${process.pid}`,
     routers: routerStates,
+    askAgent,
     log,
     now: Date.now,
     random: (bytes) => randomBytes(bytes).toString('base64url'),

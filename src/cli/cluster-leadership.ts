@@ -9,6 +9,7 @@ import { roundParts, type PartsSurroundings } from '../platform/kubernetes/appli
 import { ClusterCache } from '../platform/kubernetes/cluster-cache.ts';
 import { ClusterSessions } from '../platform/kubernetes/cluster-sessions.ts';
 import { ConfirmedRouters } from '../platform/kubernetes/confirmed-routers.ts';
+import { SingleAgents, type AskAgent } from '../platform/kubernetes/database/single-agents.ts';
 import { DatabaseTurns } from '../platform/kubernetes/database-turns.ts';
 import { EndingNamespaces } from '../platform/kubernetes/ending-namespaces.ts';
 import { CONTROLLER_LEASE } from '../platform/kubernetes/objects/names.ts';
@@ -28,6 +29,8 @@ export interface ControllerParts
   readonly client: KubeClient;
   /** Absent: applications of all namespaces. */
   readonly namespace?: string;
+  /** Absent where pods can't be reached. */
+  readonly askAgent?: AskAgent;
   /** From 0 to 1, so that controllers do not all try again at the same time. */
   readonly jitter: () => number;
   /** It has seen all there is, and could lead. */
@@ -51,7 +54,7 @@ export async function controlCluster(parts: ControllerParts, signal: AbortSignal
 
 /** The leader's work: every application once, and whenever something of it changes. */
 async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boolean): Promise<void> {
-  const { cache, log } = around;
+  const { cache, log, askAgent: ask } = around;
   log('controller', 'leads');
   const onError = (key: string, error: unknown): void => {
     if (!isOvertaken(error)) log(key, messageOf(error));
@@ -76,6 +79,7 @@ async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boo
     sessions,
     confirmed: new ConfirmedRouters(),
     databaseTurns: new DatabaseTurns((key) => queue.add(key)),
+    agents: ask && new SingleAgents({ ask, wake: (key) => queue.add(key), signal }),
     loadLooks: new PerApp(() => new LoadLooks(() => performance.now())),
     computed: new PerApp(() => new RoundCache()),
     scaling: new PerApp(() => new LoadScaling()),

@@ -5,9 +5,13 @@ import type { LoadScaling } from '../controller/load-scaling.ts';
 import { reconcile, type RoundInput, type RoundResult } from '../controller/reconcile.ts';
 import { describeStep, partOf, type ClusterStep, type ReleaseStep } from '../platform/step.ts';
 import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
+import { KubeApiError } from '../platform/kubernetes/api/kube-error.ts';
+import type { RoundParts } from '../platform/kubernetes/application-round.ts';
+import { isDenial } from '../platform/kubernetes/cluster-platform.ts';
 import type { ClusterSessions } from '../platform/kubernetes/cluster-sessions.ts';
 import type { ConfirmedRouters } from '../platform/kubernetes/confirmed-routers.ts';
 import { roleEvents } from '../platform/kubernetes/database/role-events.ts';
+import type { SingleAgents } from '../platform/kubernetes/database/single-agents.ts';
 import { eventOf } from '../platform/kubernetes/event-of-step.ts';
 import { writeEvent, type AppEvent } from '../platform/kubernetes/events.ts';
 import { takeRelease } from '../platform/kubernetes/helm-release.ts';
@@ -36,7 +40,10 @@ export interface RoundSurroundings {
   /** What a round for an App works with. */
   readonly parts: (
     object: AppObject,
-  ) => Promise<Omit<RoundInput<ClusterPrepared>, 'scaling' | 'mayAct' | 'tell' | 'done'>>;
+  ) => Promise<
+    Omit<RoundInput<ClusterPrepared>, 'scaling' | 'mayAct' | 'tell' | 'done'> & Pick<RoundParts, 'keepRecord'>
+  >;
+  readonly agents?: SingleAgents | undefined;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
   readonly loadLooks: PerApp<LoadLooks>;
@@ -61,16 +68,17 @@ export async function lookAfter(
   around: RoundSurroundings,
   mayAct: () => boolean,
 ): Promise<Looked | undefined> {
-  const { cache, confirmed, sessions, loadLooks, computed, scaling, log } = around;
+  const { cache, confirmed, sessions, loadLooks, computed, scaling, agents, log } = around;
   const object = cache.app(key);
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
-    for (const kept of [confirmed, sessions, loadLooks, computed, scaling]) kept.forget(key);
+    for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents]) kept?.forget(key);
     return undefined;
   }
   // The change that this makes has a round of its own.
   if (mayAct() && (await takeRelease(around.client, object))) return undefined;
-  const { platform, store, wanted } = await around.parts(object);
+  const { platform, store, wanted, keepRecord } = await around.parts(object);
   const paused = isPaused(object);
+  if (!paused && mayAct()) await keepRecord().catch(unlessDenied((text) => log(key, text)));
   const done: PlannedStep[] = [];
   let result: RoundResult;
   try {
@@ -95,6 +103,14 @@ export async function lookAfter(
   }
   const again = result.awaitsRouters && !paused ? confirmed.pause(key) : againAfter(result);
   return { result, again: Math.min(again, untilAsking(key, result, around)) };
+}
+
+/** A record that a quota or a policy refuses stays behind, which must not keep the rest of the application from being brought about. */
+function unlessDenied(log: (text: string) => void): (error: unknown) => void {
+  return (error) => {
+    if (!(error instanceof KubeApiError) || !isDenial(error)) throw error;
+    log(error.message);
+  };
 }
 
 /** Until instances and routers are to be asked for sessions and load, of which no watch tells; ms. */

@@ -3,6 +3,7 @@
  * which Helm, Argo CD and `kubectl wait` know whether something is there. Each has a sentence that says
  * what is the case and, where somebody has to act, what to do. Pure.
  */
+import { isMismatchProblem } from '../database/server/data-record.ts';
 import type { StatusCondition } from './status-condition.ts';
 import type { RoundResult } from './reconcile.ts';
 import { sideConditions } from './side-conditions.ts';
@@ -14,7 +15,7 @@ const LONGEST = 4_000;
 /** Of a round with or without a status. @param paused the controller leaves everything as it is */
 export function conditionsOf(result: RoundResult, paused: boolean): StatusCondition[] {
   const { status, refused } = result;
-  const stalled = stalledBy(result);
+  const stalled = dataMismatch(result) ?? stalledBy(result);
   const isReady = stalled === undefined && status?.state === 'ready';
   const waits = status === undefined ? 'waits for what it is to bring about' : waitingWords(status);
   return [
@@ -48,6 +49,11 @@ function condition(type: StatusCondition['type'], isSo: boolean, [reason, messag
 
 function unready(waits: string, paused: boolean): Words {
   return paused ? ['Paused', `paused: nothing is changed. ${waits}`] : ['Progressing', waits];
+}
+
+function dataMismatch({ status }: RoundResult): Words | undefined {
+  const { problem } = status?.database ?? {};
+  return isMismatchProblem(problem) ? ['DataMismatch', `database: ${problem ?? ''}`] : undefined;
 }
 
 /** Something that waiting will not correct. */

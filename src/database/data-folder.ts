@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, open, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, open, readdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { OperationError } from '../app/failure.ts';
 import { requireProgram } from '../platform/programs.ts';
@@ -14,7 +14,7 @@ import { installedZones } from './time-zones/installed-zones.ts';
 import { timeZoneTables } from './time-zones/zone-tables.ts';
 
 export interface DataFolderOptions {
-  /** Where the data will be; nothing happens when it is there already. */
+  /** Where the data will be; nothing happens when it is there and not empty. */
   readonly folder: string;
   /** Where programs are looked for, as in PATH. */
   readonly searchPath: string;
@@ -33,8 +33,10 @@ const keptOutput = 4_000;
  * Throws `UserError` when the server is not installed, `OperationError` when the installer fails.
  */
 export async function initialiseDataFolder(options: DataFolderOptions): Promise<boolean> {
-  const { folder, signal } = options;
-  if (existsSync(folder)) return false;
+  const { signal } = options;
+  // An empty directory is replaced, and a link to one stays.
+  const folder = await realpath(options.folder).catch(() => options.folder);
+  if (existsSync(folder) && (await readdir(folder)).length > 0) return false;
   const installer = requireProgram('mariadb-install-db', options.searchPath);
   requireProgram('mariadbd', options.searchPath);
   const parent = dirname(folder);

@@ -8,14 +8,19 @@ import { z } from 'zod';
 import { readIfThere, writeJson } from '../platform/json-file.ts';
 import { serverPaths } from './single-server.ts';
 
-const stampSchema = z.object({
+export const stampSchema = z.object({
   /** The id of the database. Members take it from the lease. */
   history: z.string(),
   /** Never decreases within one history. Members take it from the lease, and a single server counts it up itself. */
   epoch: z.int(),
   /** The data was last used by a single server, so no member has its latest writes. */
   isSingle: z.boolean().default(false),
+  /** Only in a record: a person has accepted the data of a single server as it is, and the server gives it this history. */
+  isAccepted: z.literal(true).optional(),
 });
+
+/** The history in a record that only says that the database has existed. Any data matches it, but no empty directory. */
+export const ANY_HISTORY = '';
 
 export type DataStamp = z.infer<typeof stampSchema>;
 
@@ -38,7 +43,11 @@ export function writeStamp(folder: string, stamp: DataStamp): Promise<void> {
 
 /** Reads a stamp or a record. A file that is missing or corrupt proves nothing, so both give undefined. */
 export async function readStampFile(path: string): Promise<DataStamp | undefined> {
-  const text = await readIfThere(path);
+  return parseStamp(await readIfThere(path));
+}
+
+/** As `readStampFile`, from the text. */
+export function parseStamp(text: string | undefined): DataStamp | undefined {
   try {
     return text === undefined ? undefined : stampSchema.parse(JSON.parse(text));
   } catch {
@@ -53,6 +62,7 @@ export function recordMismatch(
 ): string | undefined {
   if (record === undefined) return undefined;
   if (!hasData) return 'its data directory is empty, but this database has existed before';
+  if (record.history === ANY_HISTORY) return undefined;
   if (stamp?.history !== record.history) return 'its data directory belongs to another database';
   return stamp.epoch < record.epoch
     ? 'its data directory is older than the one that was last in use'

@@ -10,6 +10,10 @@ export async function writeFileSafely(path: string, content: string): Promise<vo
   try {
     await file.writeFile(content);
     await file.sync();
+  } catch (error) {
+    // On a full disk each attempt would leave a file behind.
+    await rm(next, { force: true });
+    throw error;
   } finally {
     await file.close();
   }

@@ -20,9 +20,16 @@ export function addDatabase(
   )
     .option('--read', 'where replicas are read from')
     .option('--login <name>', 'with user and password: of a service, or migrator');
-  add<SwitchoverOptions>('switchover', 'let another server take the writes; none is lost', async (c, o) =>
-    (await import('./database.ts')).switchover(o, c),
-  ).option('--to <id>', 'which one (default: the standby)');
+  add<SwitchoverOptions>(
+    'switchover',
+    'let another server take the writes; none is lost',
+    async (c, o) =>
+      (await (await import('./accept-data.ts')).acceptData(o, c)) ??
+      (await import('./database.ts')).switchover(o, c),
+  ).option(
+    '--to <id>',
+    'which one (default: the standby); of a database that has stopped, the one whose data counts',
+  );
   add<CommonOptions>(
     'rotate',
     'give the accounts other passwords and the servers another certificate, while all runs',

@@ -1,5 +1,6 @@
 /** What the agent tells about the database under `/state`. */
 import { z } from 'zod';
+import { stampSchema } from '../data-stamp.ts';
 
 export const agentStateSchema = z.object({
   state: z.enum(['starting', 'ready', 'unready', 'failing', 'stopping']),
@@ -10,6 +11,9 @@ export const agentStateSchema = z.object({
   /** The volume, in bytes. */
   volume: z.object({ size: z.number(), free: z.number() }).optional(),
   version: z.string().optional(),
+  /** Of a single server: what the record should say, and why the server must not work on its data. */
+  stamp: stampSchema.optional(),
+  mismatch: z.string().optional(),
   /** What is wrong, in a sentence that says what to do. */
   problem: z.string().optional(),
 });

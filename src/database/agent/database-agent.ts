@@ -4,7 +4,8 @@
  * dies with the agent. A server that ends by itself is started again, after a pause that grows, and recovers.
  */
 import { once } from 'node:events';
-import { rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
@@ -17,7 +18,9 @@ import { pathWithTransfer } from '../galera/transfer.ts';
 import { metricsText } from '../metrics/mysqld-metrics.ts';
 import { showAll } from '../metrics/show-all.ts';
 import type { WantedServer } from '../server/prepare-server.ts';
-import { historyFile } from '../replication/agent-server.ts';
+import { storedData } from '../data-stamp.ts';
+import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
+import { mismatchProblem } from '../server/data-record.ts';
 import type { Meeting } from '../replication/lease-store.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerState } from '../server/server-state.ts';
@@ -30,11 +33,14 @@ import type { AgentState } from './agent-state.ts';
 import { ChildServer } from './child-server.ts';
 import { asOwner, lockFolder, makeFolder } from './data-place.ts';
 import { runMemberProxy } from './member-proxy.ts';
+import { mountedRecord } from './mounted-record.ts';
 
 /** How long another agent's server may take to end, in s. */
 const lockWaitSeconds = 60;
 /** How long a server may take for each question about itself; Prometheus waits for 10 s in all; ms. */
 const METRICS_TIMEOUT = 2_000;
+const NO_RECORD =
+  'its data directory is empty, and it waits for the controller to say whether the database is new';
 
 export interface AgentParts {
   readonly settings: AgentSettings;
@@ -57,6 +63,9 @@ export class DatabaseAgent {
   #child: ChildServer | undefined;
   #server: ServerSupervisor | undefined;
   #member: AgentMember | undefined;
+  /** Of a single server. */
+  #guard: DataGuard | undefined;
+  #lacksRecord = false;
   #said = '';
 
   constructor(parts: AgentParts) {
@@ -65,12 +74,21 @@ export class DatabaseAgent {
 
   async state(): Promise<AgentState> {
     const volume = await volumeOf(this.#parts.settings.dataFolder);
-    const { state, startsIn, problem = volume && volumeProblem(volume) } = this.#server?.observe() ?? {};
+    const { state, startsIn, problem = volume && volumeProblem(volume) } = this.#observe();
+    const { record: stamp, mismatch } = this.#guard ?? {};
     return {
       state: this.#parts.end.aborted ? 'stopping' : phaseOf(state, startsIn),
       starts: this.#child?.starts ?? 0,
       ...defined({ accounts: this.#accounts(), volume, version: this.#server?.version, problem }),
+      ...defined({ stamp, mismatch }),
     };
+  }
+
+  #observe(): Partial<ServerState> {
+    if (this.#lacksRecord) return { problem: NO_RECORD };
+    const { mismatch } = this.#guard ?? {};
+    if (mismatch === undefined) return this.#server?.observe() ?? {};
+    return { state: 'failed', startsIn: GUARD_INTERVAL_MS, problem: mismatchProblem(hostname(), mismatch) };
   }
 
   /** How its server is, for Prometheus. */
@@ -131,6 +149,7 @@ export class DatabaseAgent {
         ...listening(settings),
       },
       wanted: () => this.#wanted(),
+      beforeStart: async () => this.#guard?.beforeStart(),
       clock,
       onChange: () => this.#tell(),
       signal,
@@ -139,16 +158,31 @@ export class DatabaseAgent {
     const over = new AbortController();
     const proxy = this.#runProxy(over.signal).catch((error: unknown) => this.#parts.log(messageOf(error)));
     try {
+      await this.#awaitRecord();
       if (settings.membership === undefined || meeting === undefined) await this.#keepRunning(child, server);
       else await this.#takePart(settings.membership, child, server, meeting);
       const wasRunning = isRunning(child.life);
       await server.stop(settings.graceMs, hurry);
+      if (wasRunning) await this.#guard?.afterStop();
       return !wasRunning || child.hasEndedInOrder;
     } finally {
       over.abort();
       await proxy;
       await lock.close();
     }
+  }
+
+  /** On a cluster even a new database has a record, so a missing one was lost, and an empty volume may have been lost with it. */
+  async #awaitRecord(): Promise<void> {
+    const { settings, end: signal } = this.#parts;
+    const { recordFile, dataFolder, membership } = settings;
+    if (recordFile === undefined || (membership !== undefined && 'folder' in membership.lease)) return;
+    while (!existsSync(recordFile) && !(await storedData(dataFolder)).hasData) {
+      this.#lacksRecord = true;
+      this.#tell();
+      await delay(GUARD_INTERVAL_MS, undefined, { signal });
+    }
+    this.#lacksRecord = false;
   }
 
   /** It serves until the server has ended: whoever takes over is reached through it, too. */
@@ -170,13 +204,31 @@ export class DatabaseAgent {
   async #keepRunning(child: ChildServer, server: ServerSupervisor): Promise<void> {
     const { settings, end: signal } = this.#parts;
     const isToEnd = once(signal, 'abort');
-    // What is written now no other server has.
-    await rm(historyFile(settings.dataFolder), { force: true });
+    const guard = new DataGuard({
+      folder: settings.dataFolder,
+      records: mountedRecord(settings),
+      process: child,
+      query: (sql) => server.query(sql),
+    });
+    this.#guard = guard;
+    void this.#keepPolling(guard);
     while (!signal.aborted) {
-      await asOwner(settings.dataFolder, () => server.start());
-      await Promise.race([child.exited, isToEnd]);
+      if (await asOwner(settings.dataFolder, () => guard.check())) {
+        await asOwner(settings.dataFolder, () => server.start());
+        await Promise.race([child.exited, isToEnd]);
+      }
       this.#tell();
-      await delay(server.observe().startsIn, undefined, { signal }).catch(() => undefined);
+      await delay(this.#observe().startsIn, undefined, { signal }).catch(() => undefined);
+    }
+  }
+
+  async #keepPolling(guard: DataGuard): Promise<void> {
+    const { end: signal } = this.#parts;
+    while (!signal.aborted) {
+      // What fails here is tried again, and is reported by the next start of the server.
+      await guard.poll().catch(() => undefined);
+      if (guard.mismatch !== undefined) this.#tell();
+      await delay(GUARD_INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
 
@@ -219,7 +271,7 @@ export class DatabaseAgent {
   #tell(): void {
     const names = this.#accounts()?.names.join(', ');
     const fine = names === undefined ? this.#said : `MariaDB answers, with the accounts ${names}`;
-    const { problem = fine } = this.#server?.observe() ?? {};
+    const { problem = fine } = this.#observe();
     if (problem !== this.#said) this.#parts.log(problem);
     this.#said = problem;
   }

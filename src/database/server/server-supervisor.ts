@@ -22,6 +22,8 @@ export interface SupervisorParts {
   readonly process: ServerProcess;
   readonly place: ServerPlace;
   readonly wanted: () => Promise<WantedServer>;
+  /** Called when the data directory is there, just before the process is started. */
+  readonly beforeStart?: () => Promise<void>;
   /** In ms, from a moment that does not change while the server lives. */
   readonly clock: () => number;
   readonly onChange: () => void;
@@ -100,6 +102,12 @@ export class ServerSupervisor {
     }
   }
 
+  /** Runs a statement as the administrator. @returns its rows. @throws when the server does not answer */
+  async query(sql: string): Promise<unknown> {
+    const { accounts, port } = this.#given ?? (await this.#parts.wanted());
+    return carryOut(connectionUrl({ ...accounts.admin, host: '127.0.0.1', port }), [sql]);
+  }
+
   async #start(): Promise<void> {
     const { process, place, signal } = this.#parts;
     // One that has run goes on with what it had when what is wanted can't be had.
@@ -111,6 +119,7 @@ export class ServerSupervisor {
     await mkdir(place.folder, { recursive: true, mode: 0o700 });
     const { command, version } = await prepareServer(place, wanted, signal);
     this.version = version;
+    await this.#parts.beforeStart?.();
     await process.start(command);
     this.#given = wanted;
     this.#tables = undefined;
@@ -175,14 +184,17 @@ function withoutAnswer(answer: DatabaseAnswer & { answers: false }, isFirst: boo
   return { state: 'unready', problem: `MariaDB does not answer: ${answer.reason}` };
 }
 
-async function carryOut(url: string, statements: readonly string[]): Promise<void> {
+/** @returns the rows of the last statement */
+async function carryOut(url: string, statements: readonly string[]): Promise<unknown> {
   const connection = await createConnection(connectionOptions(url));
   connection.on('error', () => undefined);
   try {
     // Each of several servers has accounts of its own.
     await connection.query('SET SESSION sql_log_bin = 0');
-    for (const sql of statements) await timedQuery(connection, { sql, timeout: CHANGE_TIMEOUT });
+    let rows: unknown;
+    for (const sql of statements) rows = await timedQuery(connection, { sql, timeout: CHANGE_TIMEOUT });
     await connection.end();
+    return rows;
   } finally {
     connection.destroy();
   }

@@ -1,4 +1,5 @@
 /** Puts together what one round for one application of a cluster works with. */
+import { defined } from '../../app/defined.ts';
 import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
 import type { KubeClient } from './api/kube-client.ts';
@@ -7,14 +8,16 @@ import { ClusterPlatform } from './cluster-platform.ts';
 import type { ClusterSessions } from './cluster-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './confirmed-routers.ts';
+import { hasOwnDatabase, keepRecord } from './database/cluster-record.ts';
+import type { SingleAgents } from './database/single-agents.ts';
 import type { DatabaseTurns } from './database-turns.ts';
 import { MemoryStore } from './memory-store.ts';
 import { ownerOf } from './objects/manifest.ts';
 import type { LoadLooks } from '../../scaling/load-looks.ts';
-import { namesOf } from './objects/names.ts';
+import { databaseServers, namesOf } from './objects/names.ts';
 import type { PerApp } from './per-app.ts';
 import type { Images } from './objects/pod-parts.ts';
-import type { AppObject, ConfigMap, Secret } from './observe/kinds.ts';
+import type { AppObject, ConfigMap, Pod, Secret } from './observe/kinds.ts';
 import type { RoundCache } from './round-cache.ts';
 import type { AskRouters } from './router-states.ts';
 
@@ -22,6 +25,8 @@ export interface RoundParts {
   readonly platform: ClusterPlatform;
   readonly store: MemoryStore;
   readonly wanted: App | UserError;
+  /** Brings the record of the database up to date. */
+  readonly keepRecord: () => Promise<void>;
 }
 
 /** What the rounds of all applications share. */
@@ -35,6 +40,8 @@ export interface PartsSurroundings {
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
   readonly databaseTurns: DatabaseTurns;
+  /** None where pods can't be reached. */
+  readonly agents?: SingleAgents | undefined;
   readonly loadLooks: PerApp<LoadLooks>;
   readonly computed: PerApp<RoundCache>;
   /** Milliseconds since the epoch. */
@@ -45,7 +52,7 @@ export interface PartsSurroundings {
 
 /** @param object the App as it is now */
 export async function roundParts(around: PartsSurroundings, object: AppObject): Promise<RoundParts> {
-  const { client, cache, loadLooks, sessions, ...shared } = around;
+  const { client, cache, loadLooks, sessions, agents, ...shared } = around;
   const { name, namespace = '' } = object.metadata;
   const key = `${namespace}/${name}`;
   const computed = around.computed.of(key);
@@ -64,6 +71,8 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
   });
   const { scale, restarts, inForce, accepted } = await store.load();
   const apps = [app, inForce, accepted].filter((known) => known !== undefined);
+  const current = app ?? inForce;
+  const agent = agents?.of(key, singlePod(current, view, namespace));
   const platform = new ClusterPlatform({
     client,
     view,
@@ -76,8 +85,27 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
     sessions: sessions.of(key),
     loadLooks: loadLooks.of(key),
     computed,
+    agent,
   });
-  return { platform, store, wanted };
+  const record = {
+    view,
+    object,
+    namespace,
+    name,
+    memory: defined({ inForce, accepted }),
+    stamp: agent?.stamp,
+  };
+  return {
+    platform,
+    store,
+    wanted,
+    keepRecord: async () => (hasOwnDatabase(current) ? keepRecord(client, record) : undefined),
+  };
+}
+
+function singlePod(app: App | undefined, view: ClusterView, namespace: string): Pod | undefined {
+  const [server] = app?.database?.topology === 'single' ? databaseServers(app) : [];
+  return server && view.get<Pod>('Pod', { namespace, name: server.pod });
 }
 
 /** The objects are named by the App, so its spec has to have the same name. */

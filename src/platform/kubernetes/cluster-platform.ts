@@ -30,6 +30,7 @@ import type { Images } from './objects/pod-parts.ts';
 import type { ClusterPrepared } from './objects/prepared.ts';
 import { certificateProblem } from './objects/router-certificate.ts';
 import type { AppObject, ConfigMap, Deployment, Secret } from './observe/kinds.ts';
+import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseTurns } from './database-turns.ts';
 import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
@@ -57,6 +58,8 @@ export interface ClusterPlatformInput {
   readonly confirmed: ConfirmedRouters;
   readonly sessions: AppSessions;
   readonly databaseTurns: DatabaseTurns;
+  /** What the agent of a single server has said last. */
+  readonly agent?: AgentReport | undefined;
   readonly loadLooks: LoadLooks;
   readonly computed: RoundCache;
 }
@@ -65,7 +68,7 @@ export interface ClusterPlatformInput {
 const DENIALS: ReadonlySet<number> = new Set([400, 403, 422]);
 
 /** In a namespace that ends no other part of the application could be brought about either. */
-function isDenial(error: KubeApiError): boolean {
+export function isDenial(error: KubeApiError): boolean {
   return DENIALS.has(error.code) && !isNamespaceEnding(error);
 }
 
@@ -127,6 +130,7 @@ export class ClusterPlatform {
       now: now(),
       routers,
       confirmed,
+      agent: this.#input.agent,
       certificateProblem: certificateProblem((inForce ?? wanted).app, this.#surroundings().secret, now()),
       sessions,
       loadLooks,

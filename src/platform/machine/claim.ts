@@ -3,9 +3,11 @@
  * another application's speaks of that one's processes, ports and users: nothing of theirs is touched, and nothing
  * is shared. The caller holds the folder's lock.
  */
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isMissing } from '../json-file.ts';
+import { EXISTED } from '../../database/server/data-record.ts';
+import { isMissing, writeJson } from '../json-file.ts';
 import { livingRecords } from './living-records.ts';
 import { removeRecord } from './process-record.ts';
 import { isCopy, notedIdentity, noteIdentity } from './state-identity.ts';
@@ -51,4 +53,6 @@ async function separate(state: StateFolder): Promise<void> {
   for (const path of [...tokens, passwords, state.ports, state.routing, state.processes])
     await rm(path, { recursive: true, force: true });
   for (const folder of [state.routing, state.processes]) await mkdir(folder, { mode: 0o700 });
+  // While the original runs, its record may be copied later than its data.
+  if (existsSync(state.databaseRecord)) await writeJson(state.databaseRecord, EXISTED);
 }

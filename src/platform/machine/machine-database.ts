@@ -2,7 +2,6 @@
  * The application's database on this machine: a mariadbd of its own in `.holdfast/database`, or a server
  * that the user has elsewhere, which is only asked whether it answers.
  */
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -10,7 +9,8 @@ import { defined } from '../../app/defined.ts';
 import { OperationError } from '../../app/failure.ts';
 import { readAccountFiles, renewed } from '../../database/agent/account-files.ts';
 import { probeDatabase } from '../../database/probe.ts';
-import { historyFile } from '../../database/replication/agent-server.ts';
+import { DataGuard, GUARD_INTERVAL_MS } from '../../database/server/data-guard.ts';
+import { mismatchProblem } from '../../database/server/data-record.ts';
 import type { WantedServer } from '../../database/server/prepare-server.ts';
 import type { ServerProcess } from '../../database/server/server-process.ts';
 import { ServerSupervisor } from '../../database/server/server-supervisor.ts';
@@ -21,6 +21,7 @@ import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../ob
 import { PreparationOutdated } from '../platform.ts';
 import { logFile } from './machine-instances.ts';
 import { MachineMembers } from './machine-members.ts';
+import { MachineRecord } from './machine-record.ts';
 import type { PreparedMembers } from './member-processes.ts';
 import { keepLayout, migrateLayout, removeLease } from './database-layout.ts';
 import type { DatabaseParts } from './database-parts.ts';
@@ -42,15 +43,15 @@ const HOST = '127.0.0.1';
 const PROBE_TIMEOUT = 2_000;
 /** How long a shutdown may take before it is ended by force, after which the redo log restores the data; ms. */
 const SHUTDOWN_TIMEOUT = 60_000;
-const UPKEEP_INTERVAL_MS = 1_000;
 
 export class MachineDatabase {
   readonly #table: ProcessTable;
   readonly #state: StateFolder;
   readonly #onChange: () => void;
   readonly #end = new AbortController();
-  /** By id. */
-  readonly #servers: ReadonlyMap<string, ServerSupervisor>;
+  readonly #server: ServerSupervisor;
+  readonly #record: MachineRecord;
+  readonly #guard: DataGuard;
   #prepared: PreparedDatabase = { topology: 'none' };
   #elsewhere: ServerWatch | undefined;
   readonly #members: MachineMembers;
@@ -59,12 +60,21 @@ export class MachineDatabase {
     this.#table = parts.table;
     this.#state = parts.state;
     this.#onChange = onChange;
-    this.#servers = new Map([DATABASE].map((id) => [id, this.#supervisor(id, parts)]));
+    const process = recordedServer(DATABASE, parts);
+    this.#server = this.#supervisor(process, parts);
+    this.#record = new MachineRecord(parts.state);
+    this.#guard = new DataGuard({
+      folder: parts.state.database,
+      records: this.#record,
+      process,
+      query: (sql) => this.#server.query(sql),
+    });
     this.#members = new MachineMembers(parts, onChange, this.#end.signal);
   }
 
   /** Migrates the state folder, and looks after it from then on. A dry run does not call this. */
   async takeControl(): Promise<void> {
+    await this.#record.adopt();
     await migrateLayout(this.#state, !this.#members.isRunning);
     void this.#keepUp(this.#end.signal);
   }
@@ -73,18 +83,25 @@ export class MachineDatabase {
     while (!signal.aborted) {
       // What fails here is tried again, and is reported by the next start of a server.
       await this.#upkeep().catch(() => undefined);
-      await delay(UPKEEP_INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
+      await delay(GUARD_INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
     }
   }
 
   async #upkeep(): Promise<void> {
-    if (this.#members.isRunning) keepLayout(this.#state);
+    if (!this.#members.isRunning) return this.#guard.poll();
+    keepLayout(this.#state);
+    await this.#followLease();
+  }
+
+  async #followLease(): Promise<void> {
+    const primary = this.#members.readyPrimary;
+    if (primary !== undefined) await this.#record.followLease(primary);
   }
 
   async observe(prepared: PreparedDatabase): Promise<DatabaseObservation> {
     if (!isDeepStrictEqual(prepared, this.#prepared)) {
       this.#prepared = prepared;
-      for (const server of this.#servers.values()) server.change();
+      this.#server.change();
       this.#elsewhere?.beginAnew();
     }
     switch (prepared.topology) {
@@ -94,8 +111,7 @@ export class MachineDatabase {
         this.#elsewhere ??= this.#watchElsewhere();
         return { ...this.#elsewhere.state, address: prepared.address };
       case 'single':
-        if (this.#members.isRunning || (await this.#isOutdated())) return databaseOf([absent(prepared.port)]);
-        return databaseOf([...this.#servers].map(([id, server]) => this.#member(id, server, prepared.port)));
+        return databaseOf([await this.#single(prepared.port)]);
       case 'replication':
       case 'galera':
         return this.#members.observe(prepared);
@@ -108,12 +124,9 @@ export class MachineDatabase {
     if (topology === 'replication' || topology === 'galera') return this.#members.start(id);
     // One of several goes on alone.
     await this.#members.leaveToFirst(this.#end.signal);
-    // What is written from now on no other server has, whatever was agreed on when there were several.
-    removeLease(this.#state);
-    await rm(historyFile(this.#state.database), { force: true });
-    if (await this.#isOutdated())
-      await this.#servers.get(id)?.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
-    await this.#servers.get(id)?.start();
+    if (!(await this.#guard.check())) return;
+    if (await this.#isOutdated()) await this.#server.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
+    await this.#server.start();
   }
 
   /** The only server runs with another size of memory than it is to have. */
@@ -127,28 +140,45 @@ export class MachineDatabase {
   /** Ends the servers cleanly; by force after a minute or once `hurry` is aborted. */
   async stop(hurry: AbortSignal): Promise<void> {
     this.#end.abort();
+    // A record that can't be written only stays behind, which must not keep the application running.
+    if (this.#members.isRunning) await this.#followLease().catch(() => undefined);
     await this.#members.stop(hurry);
-    await Promise.all([...this.#servers.values()].map((server) => server.stop(SHUTDOWN_TIMEOUT, hurry)));
+    const wasRunning = this.#table.isRunning(DATABASE);
+    await this.#server.stop(SHUTDOWN_TIMEOUT, hurry);
+    if (wasRunning) await this.#guard.afterStop().catch(() => undefined);
   }
 
   close(): void {
     this.#end.abort();
   }
 
-  #supervisor(id: string, parts: DatabaseParts): ServerSupervisor {
+  #supervisor(process: ServerProcess, parts: DatabaseParts): ServerSupervisor {
     const { state, searchPath } = parts;
     return new ServerSupervisor({
-      process: recordedServer(id, parts),
-      place: { folder: state.database, socketPath: join(state.sockets, `${id}.sock`), searchPath },
+      process,
+      place: { folder: state.database, socketPath: join(state.sockets, `${DATABASE}.sock`), searchPath },
       wanted: () => this.#wanted(),
+      beforeStart: async () => {
+        await this.#guard.beforeStart();
+        // Only now: while the data is refused, the members can still go on with their lease.
+        removeLease(state);
+      },
       clock: Date.now,
       onChange: this.#onChange,
       signal: this.#end.signal,
     });
   }
 
-  #member(id: string, server: ServerSupervisor, port: number): DatabaseMember {
-    const { state, problem } = server.observe();
+  async #single(port: number): Promise<DatabaseMember> {
+    const id = DATABASE;
+    if (this.#members.isRunning) return absent(port);
+    if (!this.#table.isRunning(id)) await this.#guard.check();
+    const { mismatch } = this.#guard;
+    if (mismatch === undefined && (await this.#isOutdated())) return absent(port);
+    const { state, problem } =
+      mismatch === undefined
+        ? this.#server.observe()
+        : { state: 'failed' as const, problem: mismatchProblem(id, mismatch) };
     const { role = 'primary', identity } = this.#table.get(id) ?? {};
     const pid = this.#table.isRunning(id) ? identity?.pid : undefined;
     return { id, role, state, address: `${HOST}:${port}`, ...defined({ pid, problem }) };

@@ -121,6 +121,11 @@ export class MachineMembers {
     if (member !== undefined) await startAgent(this.#parts, member, prepared);
   }
 
+  /** The member that has last said that it is the primary, with a server that answers. */
+  get readyPrimary(): string | undefined {
+    return [...this.#states].find(([, { role, life }]) => role === 'primary' && life !== undefined)?.[0];
+  }
+
   /** Any part of a database with several servers. */
   get isRunning(): boolean {
     return this.#parts.table.all().some(({ id }) => this.#isAgent(id));

@@ -74,6 +74,7 @@ export async function startAgent(
         HOLDFAST_TOPOLOGY: prepared.topology,
         HOLDFAST_MEMBERS: JSON.stringify(members),
         HOLDFAST_LEASE_FOLDER: leaseFolder(state),
+        HOLDFAST_DATABASE_RECORD: state.databaseRecord,
         ...(prepared.writesAlone ? { HOLDFAST_WITHOUT_REPLICAS: 'write' } : {}),
         ...(failoverTimeout === undefined ? {} : { HOLDFAST_FAILOVER_TIMEOUT: `${failoverTimeout}ms` }),
       },

@@ -1,5 +1,4 @@
 /** What the database of an application comes to on this machine: its servers with their ports, accounts, and URLs for the services. */
-import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defined } from '../../app/defined.ts';
@@ -21,8 +20,7 @@ import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../database/galera/group-certificate.ts';
 import { requireGalera } from '../../database/galera/provider.ts';
-import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
-import { NO_LEASE, topologyOf, type Lease } from '../../database/replication/lease.ts';
+import { topologyOf } from '../../database/replication/lease.ts';
 import { leaseVerdict } from '../../database/replication/lease-verdict.ts';
 import { requireSameName } from '../../database/same-name.ts';
 import { readIfThere, writeFileSafely } from '../json-file.ts';
@@ -31,10 +29,11 @@ import type { Surroundings } from './environment.ts';
 import { externalUrl, replicaUrlsOf } from './external-database.ts';
 import type { KeptPorts } from './kept-ports.ts';
 import type { PreparedDatabase } from './machine-database.ts';
+import { leaseIn } from './machine-record.ts';
 import { DATABASE, DATABASE_PROXY, isDatabaseServer, type ProcessRecord } from './process-record.ts';
 import type { ProcessTable } from './process-table.ts';
 import { generatedSecret, generatedValue } from './secret-store.ts';
-import { identityFile, leaseFolder, type StateFolder } from './state-folder.ts';
+import { identityFile, type StateFolder } from './state-folder.ts';
 
 const HOST = '127.0.0.1';
 
@@ -151,12 +150,6 @@ async function severalServers(
     readUrls: serviceUrls(app, accounts, readPort),
     migratorUrl: urlOf(accounts, accounts.migrator, writePort),
   };
-}
-
-/** Of the servers that are here, be they running or not. */
-async function leaseIn(state: StateFolder): Promise<Lease> {
-  const folder = leaseFolder(state);
-  return existsSync(folder) ? new FileLeaseStore(folder).read() : NO_LEASE;
 }
 
 async function accountsOf(app: App, { name }: OwnDatabase, state: StateFolder): Promise<DatabaseAccounts> {

@@ -44,6 +44,9 @@ const METRICS = {
   'prometheus.io/path': '/metrics',
 };
 const DATA_FOLDER = '/var/lib/holdfast';
+const RECORD_FOLDER = '/var/run/holdfast-record';
+/** In the ConfigMap with the record. */
+export const RECORD_KEY = 'record.json';
 
 /** None when the database is not Holdfast's own. */
 export function databaseObjects(input: DatabaseInput): WantedObject[] {
@@ -138,6 +141,7 @@ function databasePod(
           { name: 'HOLDFAST_DATABASE_MEMORY', value: String(database.memory) },
           { name: 'HOLDFAST_DATA', value: `${DATA_FOLDER}/database` },
           { name: 'HOLDFAST_ACCOUNTS_FOLDER', value: ACCOUNTS_FOLDER },
+          { name: 'HOLDFAST_DATABASE_RECORD', value: `${RECORD_FOLDER}/${RECORD_KEY}` },
           ...(members?.env ?? []),
         ],
         ports: [
@@ -171,6 +175,7 @@ function databasePod(
         volumeMounts: [
           { name: 'data', mountPath: DATA_FOLDER },
           { name: 'accounts', mountPath: ACCOUNTS_FOLDER, readOnly: true },
+          { name: 'record', mountPath: RECORD_FOLDER, readOnly: true },
           { name: 'scratch', mountPath: '/tmp' },
           { name: 'run', mountPath: '/var/run/holdfast' },
         ],
@@ -179,6 +184,7 @@ function databasePod(
     ],
     volumes: [
       { name: 'accounts', ...accountsVolume(app, members !== undefined) },
+      { name: 'record', configMap: { name: namesOf(app.name).record, optional: true } },
       { name: 'scratch', emptyDir: {} },
       { name: 'run', emptyDir: { medium: 'Memory' } },
     ],

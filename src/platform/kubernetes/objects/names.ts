@@ -20,6 +20,8 @@ export const ANNOTATIONS = {
   pod: 'holdfast.dev/pod',
   /** On the database's pod: version of the Secret with the accounts; a change makes the kubelet hand it over at once. */
   accounts: 'holdfast.dev/accounts',
+  /** On the database's pod: changed with the record when data is accepted, for the same reason. */
+  record: 'holdfast.dev/record',
   /** On an App: numbers asked for by `scale`, as JSON. */
   scale: 'holdfast.dev/scale',
   /** On an App: how often each service was restarted by hand, as JSON. */
@@ -53,6 +55,8 @@ export interface Names {
   readonly database: string;
   /** What the database's servers know each other by. */
   readonly certificate: string;
+  /** The last stamp that was seen in the database's data. */
+  readonly record: string;
   readonly urls: string;
   readonly generated: string;
   readonly internal: string;
@@ -76,6 +80,7 @@ export function namesOf(app: string): Names {
   return {
     database: `${app}-database`,
     certificate: `${app}-database-certificate`,
+    record: `${app}-database-record`,
     urls: `${app}-urls`,
     generated: `${app}-generated`,
     internal: `${app}-internal`,

@@ -20,6 +20,7 @@ import { ANNOTATIONS, databaseServers, namesOf, PORTS } from '../objects/names.t
 import type { ClusterPrepared } from '../objects/prepared.ts';
 import { claimProblem } from './claim-change.ts';
 import type { ConfirmedRouters } from '../confirmed-routers.ts';
+import type { AgentReport } from '../database/single-agents.ts';
 import type { RoundCache } from '../round-cache.ts';
 import { tokenSecret, type AskRouters, type RouterStates } from '../router-states.ts';
 import {
@@ -60,6 +61,8 @@ export interface ApplicationInput extends AppRef {
   readonly now: number;
   readonly routers: AskRouters;
   readonly confirmed: ConfirmedRouters;
+  /** What the agent of a single server has said last. */
+  readonly agent?: AgentReport | undefined;
   /** What is wrong with the certificate of the routers. */
   readonly certificateProblem?: string | undefined;
   readonly sessions: AppSessions;
@@ -174,7 +177,7 @@ function seenDatabase(
   const members = servers.map((one) => {
     const ip = database.topology === 'single' ? undefined : one.pod?.status?.podIP;
     const own = ip === undefined ? address : hostAndPort(ip, PORTS.member);
-    return observeDatabase({ ...one, address: own, silent, hasDefaultStorage });
+    return observeDatabase({ ...one, address: own, silent, hasDefaultStorage, agent: input.agent });
   });
   const problems = servers.map(({ claim }) => claimProblem(database, claim, view.all('StorageClass')));
   const trial = observeTrial(input, silent);

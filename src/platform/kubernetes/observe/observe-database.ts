@@ -1,6 +1,8 @@
 /** The pod of a server of the database becomes an observation. Pure. */
 import { defined } from '../../../app/defined.ts';
+import { mismatchProblem } from '../../../database/server/data-record.ts';
 import type { DatabaseMember } from '../../observation.ts';
+import type { AgentReport } from '../database/single-agents.ts';
 import { holds, isOnSilentNode, type PersistentVolumeClaim, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
@@ -16,6 +18,8 @@ export interface DatabaseInput {
   readonly silent: ReadonlySet<string>;
   /** Whether the cluster has a storage class for claims that name none. */
   readonly hasDefaultStorage: boolean;
+  /** What the agent of a single server has said last. */
+  readonly agent?: AgentReport | undefined;
 }
 
 export function observeDatabase(input: DatabaseInput): DatabaseMember {
@@ -25,9 +29,15 @@ export function observeDatabase(input: DatabaseInput): DatabaseMember {
   const isLeaving = pod.metadata.deletionTimestamp !== undefined;
   if (isOnSilentNode(pod, silent)) return { ...about, state: 'unready', problem: lost(pod, isLeaving) };
   if (!isLeaving && holds(pod, 'Ready')) return { ...about, state: 'ready' };
-  const { text, failed = false } = podProblem(pod, silent) ?? {};
+  return { ...about, ...notReady(pod, input) };
+}
+
+function notReady(pod: Pod, input: DatabaseInput): Pick<DatabaseMember, 'state' | 'problem'> {
+  const { mismatch, problem } = input.agent ?? {};
+  if (mismatch !== undefined) return { state: 'failed', problem: mismatchProblem(input.id, mismatch) };
+  const { text = problem, failed = false } = podProblem(pod, input.silent) ?? {};
   const state = failed ? 'failed' : hasStarted(pod) ? 'unready' : 'starting';
-  return { ...about, state, ...defined({ problem: noStorage(input) ?? text }) };
+  return { state, ...defined({ problem: noStorage(input) ?? text }) };
 }
 
 function hasStarted(pod: Pod): boolean {

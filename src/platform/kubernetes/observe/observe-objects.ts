@@ -123,7 +123,9 @@ function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObserva
   const tables = inForce.app.services
     .filter((s) => s.stateful !== undefined)
     .map((s) => names.owners(s.name));
-  const kept = new Set([names.memory, names.database, ...tables].map((map) => `ConfigMap ${map}`));
+  const kept = new Set(
+    [names.memory, names.database, names.record, ...tables].map((map) => `ConfigMap ${map}`),
+  );
   const isKept = (object: KubeObject): boolean => {
     if (object.kind === 'Job' && object.metadata.labels?.['app.kubernetes.io/name'] === TRIAL)
       return object.metadata.name === trial;

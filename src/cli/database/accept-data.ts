@@ -1,0 +1,77 @@
+/** `database switchover` for a single server: it has no other server to switch to, but the user can accept data that it refuses. */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OperationError, UserError } from '../../app/failure.ts';
+import { loadApp } from '../../app/load.ts';
+import type { ApplicationControl } from '../../controller/control.ts';
+import type { DataStamp } from '../../database/data-stamp.ts';
+import { acceptance, isMismatchProblem } from '../../database/server/data-record.ts';
+import { writeJson } from '../../platform/json-file.ts';
+import { NotRunning } from '../control-client.ts';
+import { print, printJson } from '../output.ts';
+import type { VerbContext } from '../verb.ts';
+import { controlOf, notRunning, placeOf } from '../verb-context.ts';
+import type { SwitchoverOptions } from './database-options.ts';
+
+/** A mounted ConfigMap can take more than a minute to reach its pod, and crash recovery follows. */
+const START_TIMEOUT_MS = 180_000;
+
+/** @returns the exit code, or undefined when this is a switchover between several servers */
+export async function acceptData(
+  options: SwitchoverOptions,
+  context: VerbContext,
+): Promise<number | undefined> {
+  const { to } = options;
+  if (to === undefined) return undefined;
+  const control = await controlOf(options, context);
+  const status = await control.status().catch((error: unknown) => withoutStatus(error, options, context));
+  if (status?.database.topology !== 'single') return undefined;
+  const [server] = status.database.members ?? [];
+  if (server?.id !== to)
+    throw new UserError(`topology single has one server, ${server?.id ?? ''}; there is no ${to}`);
+  if (!isMismatchProblem(server.problem))
+    throw new UserError(`${to} is the only server, and does not refuse its data: there is nothing to do`);
+  await writeRecord(acceptance(randomUUID()), to, options, context);
+  await started(control, to, context.interrupted);
+  if (options.json === true) printJson(context, { primary: to });
+  else print(context, `${to} continues with its data as it is. To apply the migrations to it: ${MIGRATE}`);
+  return 0;
+}
+
+const MIGRATE = 'holdfast migrate run';
+
+/** Several servers switch over without their controller. A single one is started by it. */
+async function withoutStatus(
+  error: unknown,
+  options: SwitchoverOptions,
+  context: VerbContext,
+): Promise<undefined> {
+  if (!(error instanceof NotRunning)) return undefined;
+  const file = await loadApp(options.app, context.cwd).catch(() => undefined);
+  if (file?.app.database?.topology === 'single') throw await notRunning(await placeOf(options, context));
+  return undefined;
+}
+
+async function writeRecord(
+  record: DataStamp,
+  id: string,
+  options: SwitchoverOptions,
+  context: VerbContext,
+): Promise<void> {
+  if (options.context === undefined)
+    return writeJson((await placeOf(options, context)).state.databaseRecord, record);
+  const { client, ref } = await (await import('../cluster-place.ts')).clusterPlaceOf(options, context);
+  const { replaceRecord } = await import('../../platform/kubernetes/verbs/replace-record.ts');
+  await replaceRecord(client, ref, { record, pod: id });
+}
+
+async function started(control: ApplicationControl, id: string, interrupted: AbortSignal): Promise<void> {
+  const limit = AbortSignal.any([interrupted, AbortSignal.timeout(START_TIMEOUT_MS)]);
+  for (;;) {
+    const { state, problem } = (await control.status())?.database ?? {};
+    if (state === 'ready') return;
+    if (limit.aborted || (state === 'failed' && !isMismatchProblem(problem)))
+      throw new OperationError(`the data is accepted, but ${id} has not started. See: holdfast status`);
+    await sleep(control.pace);
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * The record of a database (data-stamp.ts) on a cluster: a ConfigMap that the pods mount and that lives as long as the data. It is kept
+ * outside the plan, because an App that takes writes would otherwise stop being ready once a minute.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { defined } from '../../../app/defined.ts';
+import type { App } from '../../../app/model.ts';
+import { valueAt } from '../../../app/raw-value.ts';
+import { parseStamp, type DataStamp } from '../../../database/data-stamp.ts';
+import { advanced, EXISTED, stampOfLease } from '../../../database/server/data-record.ts';
+import type { Settings } from '../../platform.ts';
+import type { KubeClient } from '../api/kube-client.ts';
+import { RESOURCE_TYPES, versionOf, type KubeObject } from '../api/kube-object.ts';
+import type { AppRef, ClusterView } from '../cluster-view.ts';
+import { RECORD_KEY } from '../objects/database-objects.ts';
+import { manifest, ownerOf, type Manifest } from '../objects/manifest.ts';
+import { ANNOTATIONS, labelsOf, namesOf } from '../objects/names.ts';
+import { holds, type AppObject, type ConfigMap, type Pod } from '../observe/kinds.ts';
+import { leaseOf, presentMembers } from '../observe/observe-members.ts';
+
+export interface RecordInput extends AppRef {
+  readonly view: ClusterView;
+  readonly object: AppObject;
+  readonly memory: Pick<Settings, 'inForce' | 'accepted'>;
+  /** As the agent of a single server has reported it. */
+  readonly stamp: DataStamp | undefined;
+}
+
+/** Call it before the steps of a reconcile, so that the record is there before any pod. @throws KubeApiError */
+export async function keepRecord(client: KubeClient, input: RecordInput): Promise<void> {
+  const { view, namespace, name } = input;
+  const lease = view.get('ConfigMap', { namespace, name: namesOf(name).database });
+  if (lease !== undefined && (leaseOf(view, input)?.epoch ?? 0) > 0 && isDataRemoved(input))
+    await client.remove(RESOURCE_TYPES.ConfigMap, lease.metadata, versionOf(lease));
+  const next = recordChange(input);
+  if (next === undefined) return;
+  if (next.metadata.resourceVersion === undefined) await client.create(next);
+  else await client.replace(next);
+}
+
+/** The ConfigMap to write, or undefined when it is as it should be. `null` in it tells the agent that the database is new. Pure. */
+export function recordChange(input: RecordInput): Manifest | undefined {
+  const { object, namespace, name } = input;
+  const live = liveMap(input);
+  const owner =
+    object.metadata.annotations?.[ANNOTATIONS.deleteData] === 'true' ? ownerOf(object) : undefined;
+  const data = { [RECORD_KEY]: JSON.stringify(wantedRecord(input) ?? null) };
+  const about = { namespace, labels: labelsOf(name, 'database'), ...defined({ owner }) };
+  const next = manifest('v1 ConfigMap', namesOf(name).record, about, { data });
+  if (live === undefined) return next;
+  if (isDeepStrictEqual(live.data, data) && ownerUid(live) === owner?.uid) return undefined;
+  return { ...next, metadata: { ...next.metadata, ...versionOf(live) } };
+}
+
+function wantedRecord(input: RecordInput): DataStamp | undefined {
+  if (isDataRemoved(input)) return undefined;
+  const live = liveMap(input);
+  // One that belongs to an earlier App is being removed together with that App's data.
+  const isOwn = live !== undefined && [undefined, input.object.metadata.uid].includes(ownerUid(live));
+  const stored = isOwn ? parseStamp(live.data?.[RECORD_KEY]) : undefined;
+  const known = stampOfMembers(input) ?? advanced(stored, input.stamp);
+  if (known !== undefined) return known;
+  const hasLease = live === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0;
+  return hasLease || appHadDatabase(input) ? EXISTED : undefined;
+}
+
+/** Only a primary that is ready has proved its data. */
+function stampOfMembers(input: RecordInput): DataStamp | undefined {
+  const { view, namespace } = input;
+  const lease = leaseOf(view, input);
+  if (lease?.state !== 'active' || lease.primary === null) return undefined;
+  const pod = view.get<Pod>('Pod', { namespace, name: lease.primary });
+  const isReady = pod !== undefined && holds(pod, 'Ready');
+  return isReady && presentMembers(view, input).includes(lease.primary) ? stampOfLease(lease) : undefined;
+}
+
+/** What the App itself shows, also one of a release without records, and one whose record was deleted. */
+function appHadDatabase(input: RecordInput): boolean {
+  const { accepted, inForce } = input.memory;
+  const told = (key: string): unknown => valueAt(input.object.status, 'database', key);
+  if (hasOwnDatabase(accepted) || (told('state') === 'ready' && told('topology') !== 'external')) return true;
+  // A spec that has just moved from an external database can be in force before its own server has run, but then there is a record.
+  return liveMap(input) === undefined && hasOwnDatabase(inForce) && inForce?.migrations !== undefined;
+}
+
+/** The user has removed the App, its volumes and its passwords, so a new App of the same name starts afresh. */
+function isDataRemoved(input: RecordInput): boolean {
+  const { view, namespace, name } = input;
+  const ref = { namespace, name: namesOf(name).database };
+  const claims = view
+    .of('PersistentVolumeClaim', input)
+    .filter(({ metadata }) => metadata.labels?.['app.kubernetes.io/name'] === 'database');
+  const left = [view.get('Secret', ref), view.get('StatefulSet', ref), ...claims];
+  const isGone = (one: KubeObject | undefined): boolean =>
+    one === undefined || one.metadata.deletionTimestamp !== undefined;
+  return left.every(isGone) && !appHadDatabase(input);
+}
+
+export function hasOwnDatabase(app: App | undefined): boolean {
+  return app?.database !== undefined && app.database.topology !== 'external';
+}
+
+function liveMap({ view, namespace, name }: RecordInput): ConfigMap | undefined {
+  return view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).record });
+}
+
+function ownerUid({ metadata }: KubeObject): string | undefined {
+  return metadata.ownerReferences?.[0]?.uid;
+}

@@ -1,0 +1,91 @@
+/**
+ * What the agents of single servers say. They may not use the API server, so the controller polls them. It does so in the background,
+ * because an agent that can't be reached must not slow the reconcile loop down.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { inUrl } from '../../../app/host-and-port.ts';
+import { agentStateSchema, type AgentState } from '../../../database/agent/agent-state.ts';
+import { PORTS } from '../objects/names.ts';
+import { holds, type Pod } from '../observe/kinds.ts';
+
+/** Each new stamp is a write to the API server, so a server that works is polled seldom. */
+const READY_INTERVAL_MS = 60_000;
+const UNREADY_INTERVAL_MS = 2_000;
+const ANSWER_TIMEOUT_MS = 2_000;
+
+export type AgentReport = Pick<AgentState, 'stamp' | 'mismatch' | 'problem'>;
+
+/** Undefined when the agent at this address does not answer. */
+export type AskAgent = (address: string) => Promise<AgentReport | undefined>;
+
+export const askAgent: AskAgent = async (address) => {
+  try {
+    const signal = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+    const response = await fetch(`http://${inUrl(address)}:${PORTS.state}/state`, { signal });
+    const { stamp, mismatch, problem } = agentStateSchema.parse(await response.json());
+    return { stamp, mismatch, problem };
+  } catch {
+    // It is just starting or stopping, and is polled again.
+    return undefined;
+  }
+};
+
+interface Polled {
+  readonly uid: string | undefined;
+  /** The polling begins again when this changes. */
+  readonly phase: string;
+  readonly end: AbortController;
+  report: AgentReport | undefined;
+}
+
+export interface SingleAgentsParts {
+  readonly ask: AskAgent;
+  /** Asks for another reconcile of an application whose agent says something new. */
+  readonly wake: (app: string) => void;
+  readonly signal: AbortSignal;
+}
+
+export class SingleAgents {
+  readonly #parts: SingleAgentsParts;
+  readonly #polled = new Map<string, Polled>();
+
+  constructor(parts: SingleAgentsParts) {
+    this.#parts = parts;
+  }
+
+  /** The last report from this pod, which is polled from now on. Without a pod the polling ends. */
+  of(app: string, pod: Pod | undefined): AgentReport | undefined {
+    const address = pod?.status?.podIP;
+    if (pod === undefined || address === undefined) return void this.forget(app);
+    const { uid, deletionTimestamp } = pod.metadata;
+    const isReady = holds(pod, 'Ready') && deletionTimestamp === undefined;
+    const phase = `${uid} ${address} ${isReady}`;
+    const before = this.#polled.get(app);
+    if (before?.phase === phase) return before.report;
+    this.forget(app);
+    const report = before?.uid === uid ? before?.report : undefined;
+    const polled = { uid, phase, end: new AbortController(), report };
+    this.#polled.set(app, polled);
+    void this.#poll(app, polled, { address, interval: isReady ? READY_INTERVAL_MS : UNREADY_INTERVAL_MS });
+    return report;
+  }
+
+  forget(app: string): void {
+    this.#polled.get(app)?.end.abort();
+    this.#polled.delete(app);
+  }
+
+  async #poll(app: string, polled: Polled, how: { address: string; interval: number }): Promise<void> {
+    const { ask, wake } = this.#parts;
+    const signal = AbortSignal.any([this.#parts.signal, polled.end.signal]);
+    while (!signal.aborted) {
+      const report = await ask(how.address);
+      if (!signal.aborted && report !== undefined && !isDeepStrictEqual(report, polled.report)) {
+        polled.report = report;
+        wake(app);
+      }
+      await delay(how.interval, undefined, { signal, ref: false }).catch(() => undefined);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+/** The record of the database (data-stamp.ts) in the state folder. */
+import { existsSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
+import { readStampFile, storedData, type DataStamp } from '../../database/data-stamp.ts';
+import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
+import { NO_LEASE, type Lease } from '../../database/replication/lease.ts';
+import type { RecordStore } from '../../database/server/data-guard.ts';
+import { advanced, EXISTED, stampOfLease } from '../../database/server/data-record.ts';
+import { writeJson } from '../json-file.ts';
+import { logFile } from './machine-instances.ts';
+import { DATABASE } from './process-record.ts';
+import { fileSettings } from './settings-file.ts';
+import { leaseFolder, type StateFolder } from './state-folder.ts';
+import { STATE_VERSION, stateVersion } from './state-version.ts';
+
+export class MachineRecord implements RecordStore {
+  readonly #state: StateFolder;
+
+  constructor(state: StateFolder) {
+    this.#state = state;
+  }
+
+  /** For a single server. Members may have gone on without a controller, so their lease can be ahead of the file. */
+  async read(): Promise<DataStamp | undefined> {
+    const record = await readStampFile(this.#state.databaseRecord);
+    if (record?.isAccepted === true) return record;
+    const lease = await leaseIn(this.#state);
+    const ofMembers = stampOfLease(lease);
+    if (record?.isSingle !== true) return advanced(record, ofMembers) ?? this.#traces(lease);
+    const { stamp } = await storedData(this.#state.database);
+    return stamp?.isSingle === true ? record : (ofMembers ?? record);
+  }
+
+  write(record: DataStamp): Promise<void> {
+    return writeJson(this.#state.databaseRecord, record);
+  }
+
+  /** @param primary the member that is ready and takes writes */
+  async followLease(primary: string): Promise<void> {
+    const lease = await leaseIn(this.#state);
+    if (lease.primary !== primary || lease.state !== 'active') return;
+    const record = await readStampFile(this.#state.databaseRecord);
+    const next = stampOfLease(lease) ?? record ?? EXISTED;
+    if (!isDeepStrictEqual(next, record)) await this.write(next);
+  }
+
+  /** Call it before the migration: an earlier release kept no record, but its state folder shows whether a database ran. */
+  async adopt(): Promise<void> {
+    const state = this.#state;
+    if (stateVersion(state.root) === STATE_VERSION || existsSync(state.databaseRecord)) return;
+    const { topology = 'external' } = (await fileSettings(state).load()).inForce?.database ?? {};
+    const hasRun = topology !== 'external' || this.#traces(await leaseIn(state)) !== undefined;
+    if (hasRun || (await storedData(state.database)).hasData) await this.write(EXISTED);
+  }
+
+  /** A server has a log only once its data directory has been made. */
+  #traces({ epoch }: Lease): DataStamp | undefined {
+    return epoch > 0 || existsSync(logFile(this.#state.logs, DATABASE)) ? EXISTED : undefined;
+  }
+}
+
+/** Of the servers that are here, whether they run or not. */
+export async function leaseIn(state: StateFolder): Promise<Lease> {
+  const folder = leaseFolder(state);
+  return existsSync(folder) ? new FileLeaseStore(folder).read() : NO_LEASE;
+}
