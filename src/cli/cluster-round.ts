@@ -68,17 +68,18 @@ export async function lookAfter(
   around: RoundSurroundings,
   mayAct: () => boolean,
 ): Promise<Looked | undefined> {
-  const { cache, confirmed, sessions, loadLooks, computed, scaling, agents, log } = around;
+  const { cache, confirmed, scaling, log } = around;
   const object = cache.app(key);
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
-    for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents]) kept?.forget(key);
+    forget(key, around);
     return undefined;
   }
   // The change that this makes has a round of its own.
   if (mayAct() && (await takeRelease(around.client, object))) return undefined;
   const { platform, store, wanted, keepRecord } = await around.parts(object);
   const paused = isPaused(object);
-  if (!paused && mayAct()) await keepRecord().catch(unlessDenied((text) => log(key, text)));
+  const mayChange = (): boolean => !paused && mayAct();
+  if (mayChange()) await keepRecord().catch(unlessDenied((text) => log(key, text)));
   const done: PlannedStep[] = [];
   let result: RoundResult;
   try {
@@ -87,7 +88,7 @@ export async function lookAfter(
       store,
       wanted,
       scaling: scaling.of(key),
-      mayAct: () => !paused && mayAct(),
+      mayAct: mayChange,
       tell: (step) => log(key, `${partOf(step)}: ${describeStep(step)}`),
       done: (step) => done.push(step),
     });
@@ -103,6 +104,11 @@ export async function lookAfter(
   }
   const again = result.awaitsRouters && !paused ? confirmed.pause(key) : againAfter(result);
   return { result, again: Math.min(again, untilAsking(key, result, around)) };
+}
+
+function forget(key: string, around: RoundSurroundings): void {
+  const { confirmed, sessions, loadLooks, computed, scaling, agents } = around;
+  for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents]) kept?.forget(key);
 }
 
 /** A record that a quota or a policy refuses stays behind, which must not keep the rest of the application from being brought about. */

@@ -15,7 +15,7 @@ const LONGEST = 4_000;
 /** Of a round with or without a status. @param paused the controller leaves everything as it is */
 export function conditionsOf(result: RoundResult, paused: boolean): StatusCondition[] {
   const { status, refused } = result;
-  const stalled = dataMismatch(result) ?? stalledBy(result);
+  const stalled = stalledBy(result);
   const isReady = stalled === undefined && status?.state === 'ready';
   const waits = status === undefined ? 'waits for what it is to bring about' : waitingWords(status);
   return [
@@ -51,13 +51,20 @@ function unready(waits: string, paused: boolean): Words {
   return paused ? ['Paused', `paused: nothing is changed. ${waits}`] : ['Progressing', waits];
 }
 
-function dataMismatch({ status }: RoundResult): Words | undefined {
-  const { problem } = status?.database ?? {};
-  return isMismatchProblem(problem) ? ['DataMismatch', `database: ${problem ?? ''}`] : undefined;
+/** Something that waiting will not correct. */
+function stalledBy(result: RoundResult): Words | undefined {
+  const { problem = '' } = result.status?.database ?? {};
+  return isMismatchProblem(problem) ? ['DataMismatch', `database: ${problem}`] : stalledRelease(result);
 }
 
-/** Something that waiting will not correct. */
-function stalledBy({ status, problem, lacksSecret, refused, stuck, denied }: RoundResult): Words | undefined {
+function stalledRelease({
+  status,
+  problem,
+  lacksSecret,
+  refused,
+  stuck,
+  denied,
+}: RoundResult): Words | undefined {
   const remedy =
     lacksSecret === true ? 'Make the Secret with all that it needs, or change the spec' : 'Change the spec';
   if (problem !== undefined) return ['InvalidSpec', `${problem}\n${remedy}; what was in force goes on.`];

@@ -285,7 +285,8 @@ test('without preconditions on versions, a controller that was frozen changes se
     const simulation = new Simulation(options);
     simulation.release(FIRST);
     await disturb(simulation, [
-      { act: 'freeze', who: 0, atWrite: 0 },
+      // The first write is the record of the database.
+      { act: 'freeze', who: 0, atWrite: 1 },
       ...Array.from({ length: 4 }, (): Disturbance => ({ act: 'round', who: 1, hears: simulation.kinds })),
       { act: 'thaw', who: 0 },
     ]);

@@ -293,6 +293,7 @@ describe('an installation with Helm', () => {
 
 /** What an uninstallation leaves. */
 const KEPT = [
+  'ConfigMap/community-database-record',
   'PersistentVolumeClaim/data-community-database-0',
   'Secret/community-database',
   'Secret/community-generated',

@@ -8,6 +8,9 @@ import { fileURLToPath } from 'node:url';
 /** The first release. */
 export const RELEASED = 'b4f2f80';
 
+/** The last release with state version 1, and without stamps in the data. */
+export const UNSTAMPED = 'c813e8b';
+
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 
 export interface CheckedOut extends AsyncDisposable {

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationError, UserError } from '../../app/failure.ts';
 import { loadApp } from '../../app/load.ts';
 import type { ApplicationControl } from '../../controller/control.ts';
+import type { Status } from '../../controller/status.ts';
 import type { DataStamp } from '../../database/data-stamp.ts';
 import { acceptance, isMismatchProblem } from '../../database/server/data-record.ts';
 import { writeJson } from '../../platform/json-file.ts';
@@ -24,32 +25,38 @@ export async function acceptData(
   const { to } = options;
   if (to === undefined) return undefined;
   const control = await controlOf(options, context);
-  const status = await control.status().catch((error: unknown) => withoutStatus(error, options, context));
-  if (status?.database.topology !== 'single') return undefined;
-  const [server] = status.database.members ?? [];
-  if (server?.id !== to)
-    throw new UserError(`topology single has one server, ${server?.id ?? ''}; there is no ${to}`);
-  if (!isMismatchProblem(server.problem))
-    throw new UserError(`${to} is the only server, and does not refuse its data: there is nothing to do`);
+  const database = await databaseOf(control, options, context);
+  if (database?.topology !== 'single') return undefined;
+  requireRefusal(database, to, options);
   await writeRecord(acceptance(randomUUID()), to, options, context);
   await started(control, to, context.interrupted);
   if (options.json === true) printJson(context, { primary: to });
-  else print(context, `${to} continues with its data as it is. To apply the migrations to it: ${MIGRATE}`);
+  else print(context, `${to} continues with its data as it is, and gets the migrations that it lacks.`);
   return 0;
 }
 
-const MIGRATE = 'holdfast migrate run';
+function requireRefusal({ members = [] }: Status['database'], to: string, options: SwitchoverOptions): void {
+  const { id = '', state, problem } = members[0] ?? {};
+  if (id !== to) throw new UserError(`topology single has one server, ${id}; there is no ${to}`);
+  // A NetworkPolicy may keep the agent's reason from the controller. Then only the pod's log has it.
+  const isUnexplained = options.context !== undefined && state !== 'ready' && problem === undefined;
+  if (!isMismatchProblem(problem) && !isUnexplained)
+    throw new UserError(`${to} is the only server, and does not refuse its data: there is nothing to do`);
+}
 
 /** Several servers switch over without their controller. A single one is started by it. */
-async function withoutStatus(
-  error: unknown,
+async function databaseOf(
+  control: ApplicationControl,
   options: SwitchoverOptions,
   context: VerbContext,
-): Promise<undefined> {
-  if (!(error instanceof NotRunning)) return undefined;
-  const file = await loadApp(options.app, context.cwd).catch(() => undefined);
-  if (file?.app.database?.topology === 'single') throw await notRunning(await placeOf(options, context));
-  return undefined;
+): Promise<Status['database'] | undefined> {
+  try {
+    return (await control.status())?.database;
+  } catch (error) {
+    const file = await loadApp(options.app, context.cwd).catch(() => undefined);
+    if (file?.app.database?.topology !== 'single') return undefined;
+    throw error instanceof NotRunning ? await notRunning(await placeOf(options, context)) : error;
+  }
 }
 
 async function writeRecord(
@@ -61,8 +68,8 @@ async function writeRecord(
   if (options.context === undefined)
     return writeJson((await placeOf(options, context)).state.databaseRecord, record);
   const { client, ref } = await (await import('../cluster-place.ts')).clusterPlaceOf(options, context);
-  const { replaceRecord } = await import('../../platform/kubernetes/verbs/replace-record.ts');
-  await replaceRecord(client, ref, { record, pod: id });
+  const { acceptOnCluster } = await import('../../platform/kubernetes/verbs/accept-on-cluster.ts');
+  await acceptOnCluster(client, ref, { record, pod: id });
 }
 
 async function started(control: ApplicationControl, id: string, interrupted: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { OperationError } from '../../app/failure.ts';
 import { readIfThere } from '../../platform/json-file.ts';
 import { storedData, writeStamp, type DataStamp } from '../data-stamp.ts';
-import { GALERA, historyFile } from '../replication/agent-server.ts';
+import { historyFile } from '../replication/agent-server.ts';
 import { serverPaths } from '../single-server.ts';
 import { nextStamp, singleMismatch } from './data-record.ts';
 import { isRunning, type ServerProcess } from './server-process.ts';
@@ -43,6 +43,8 @@ interface Run {
   isFenced?: true;
 }
 
+/** What the history file of a Galera member says in place of a history. */
+const GALERA_HISTORY = 'galera';
 const LSN = "SHOW GLOBAL STATUS LIKE 'Innodb_lsn_current'";
 
 export class DataGuard {
@@ -122,7 +124,7 @@ export class DataGuard {
     const record = await records.read();
     const data = await storedData(folder);
     const noted = await readIfThere(historyFile(folder));
-    const isOfMember = (history: string): boolean => noted === history || noted === GALERA;
+    const isOfMember = (history: string): boolean => noted === history || noted === GALERA_HISTORY;
     this.mismatch = singleMismatch(record, { ...data, isOfMember });
     return { record, stamp: data.stamp };
   }

@@ -56,12 +56,13 @@ export class MachineDatabase {
   #elsewhere: ServerWatch | undefined;
   readonly #members: MachineMembers;
 
-  constructor(parts: DatabaseParts, onChange: () => void) {
+  /** @param onAccepted called when the server starts on data that a person has accepted, which may lack migrations */
+  constructor(parts: DatabaseParts, onChange: () => void, onAccepted: () => void) {
     this.#table = parts.table;
     this.#state = parts.state;
     this.#onChange = onChange;
     const process = recordedServer(DATABASE, parts);
-    this.#server = this.#supervisor(process, parts);
+    this.#server = this.#supervisor(process, parts, onAccepted);
     this.#record = new MachineRecord(parts.state);
     this.#guard = new DataGuard({
       folder: parts.state.database,
@@ -152,13 +153,14 @@ export class MachineDatabase {
     this.#end.abort();
   }
 
-  #supervisor(process: ServerProcess, parts: DatabaseParts): ServerSupervisor {
+  #supervisor(process: ServerProcess, parts: DatabaseParts, onAccepted: () => void): ServerSupervisor {
     const { state, searchPath } = parts;
     return new ServerSupervisor({
       process,
       place: { folder: state.database, socketPath: join(state.sockets, `${DATABASE}.sock`), searchPath },
       wanted: () => this.#wanted(),
       beforeStart: async () => {
+        if ((await this.#record.read())?.isAccepted === true) onAccepted();
         await this.#guard.beforeStart();
         // Only now: while the data is refused, the members can still go on with their lease.
         removeLease(state);

@@ -68,7 +68,9 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     this.#tables = new TableFiles(state.routing);
     this.#ports = new KeptPorts(state.ports, scope);
     this.#instances = new MachineInstances(this.#table, scope, changed);
-    this.#database = new MachineDatabase({ table: this.#table, state, searchPath }, changed);
+    this.#database = new MachineDatabase({ table: this.#table, state, searchPath }, changed, () =>
+      this.#migrations.retry(),
+    );
     this.#ledger = new MachineLedger({ table: this.#table, state, searchPath }, changed);
     const shadow = { temporary: tmpdir(), searchPath, cache: state.rehearsals };
     const commandPlace = { table: this.#table, folder: place.folder, logs: state.logs };

@@ -7,7 +7,7 @@ import { defined } from '../../../app/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { valueAt } from '../../../app/raw-value.ts';
 import { parseStamp, type DataStamp } from '../../../database/data-stamp.ts';
-import { advanced, EXISTED, stampOfLease } from '../../../database/server/data-record.ts';
+import { advanced, EXISTED, nextStamp, stampOfLease } from '../../../database/server/data-record.ts';
 import type { Settings } from '../../platform.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES, versionOf, type KubeObject } from '../api/kube-object.ts';
@@ -54,24 +54,34 @@ export function recordChange(input: RecordInput): Manifest | undefined {
 
 function wantedRecord(input: RecordInput): DataStamp | undefined {
   if (isDataRemoved(input)) return undefined;
+  const known = stampOfMembers(input) ?? advanced(storedRecord(input), input.stamp);
+  if (known !== undefined) return known;
+  const hasLease = liveMap(input) === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0;
+  return hasLease || appHadDatabase(input) ? EXISTED : undefined;
+}
+
+function storedRecord(input: RecordInput): DataStamp | undefined {
   const live = liveMap(input);
   // One that belongs to an earlier App is being removed together with that App's data.
-  const isOwn = live !== undefined && [undefined, input.object.metadata.uid].includes(ownerUid(live));
-  const stored = isOwn ? parseStamp(live.data?.[RECORD_KEY]) : undefined;
-  const known = stampOfMembers(input) ?? advanced(stored, input.stamp);
-  if (known !== undefined) return known;
-  const hasLease = live === undefined && (leaseOf(input.view, input)?.epoch ?? 0) > 0;
-  return hasLease || appHadDatabase(input) ? EXISTED : undefined;
+  if (live === undefined || ![undefined, input.object.metadata.uid].includes(ownerUid(live)))
+    return undefined;
+  const record = parseStamp(live.data?.[RECORD_KEY]);
+  // An acceptance holds for one start, also where the controller can't reach the agent.
+  const isUsed = record?.isAccepted === true && isReady(input, `${namesOf(input.name).database}-0`);
+  return isUsed ? nextStamp(record, undefined, record.history) : record;
 }
 
 /** Only a primary that is ready has proved its data. */
 function stampOfMembers(input: RecordInput): DataStamp | undefined {
-  const { view, namespace } = input;
-  const lease = leaseOf(view, input);
+  const lease = leaseOf(input.view, input);
   if (lease?.state !== 'active' || lease.primary === null) return undefined;
-  const pod = view.get<Pod>('Pod', { namespace, name: lease.primary });
-  const isReady = pod !== undefined && holds(pod, 'Ready');
-  return isReady && presentMembers(view, input).includes(lease.primary) ? stampOfLease(lease) : undefined;
+  const isMember = presentMembers(input.view, input).includes(lease.primary);
+  return isMember && isReady(input, lease.primary) ? stampOfLease(lease) : undefined;
+}
+
+function isReady({ view, namespace }: RecordInput, name: string): boolean {
+  const pod = view.get<Pod>('Pod', { namespace, name });
+  return pod !== undefined && holds(pod, 'Ready');
 }
 
 /** What the App itself shows, also one of a release without records, and one whose record was deleted. */

@@ -56,8 +56,12 @@ export class SingleAgents {
 
   /** The last report from this pod, which is polled from now on. Without a pod the polling ends. */
   of(app: string, pod: Pod | undefined): AgentReport | undefined {
-    const address = pod?.status?.podIP;
-    if (pod === undefined || address === undefined) return void this.forget(app);
+    if (pod?.status?.podIP !== undefined) return this.#follow(app, pod, pod.status.podIP);
+    this.forget(app);
+    return undefined;
+  }
+
+  #follow(app: string, pod: Pod, address: string): AgentReport | undefined {
     const { uid, deletionTimestamp } = pod.metadata;
     const isReady = holds(pod, 'Ready') && deletionTimestamp === undefined;
     const phase = `${uid} ${address} ${isReady}`;

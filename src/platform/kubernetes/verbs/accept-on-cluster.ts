@@ -1,16 +1,21 @@
-/** Replaces the record of a database on a cluster, on the user's behalf. */
+/** Accepts the data of a single server on a cluster as it is. */
 import type { DataStamp } from '../../../database/data-stamp.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES } from '../api/kube-object.ts';
 import type { AppRef } from '../cluster-view.ts';
 import { RECORD_KEY } from '../objects/database-objects.ts';
-import { ANNOTATIONS, namesOf } from '../objects/names.ts';
+import { ANNOTATIONS, APP_LABEL, namesOf } from '../objects/names.ts';
+import type { Job } from '../observe/kinds.ts';
 
-export async function replaceRecord(
+export async function acceptOnCluster(
   client: KubeClient,
   { namespace, name }: AppRef,
   { record, pod }: { readonly record: DataStamp; readonly pod: string },
 ): Promise<void> {
+  // The Jobs say what was applied to other data. The controller makes them again once the database is ready.
+  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=migrations`;
+  for (const { metadata } of (await client.list<Job>(RESOURCE_TYPES.Job, { namespace, labelSelector })).items)
+    await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
   const data = { [RECORD_KEY]: JSON.stringify(record) };
   await client.mergePatch(RESOURCE_TYPES.ConfigMap, { namespace, name: namesOf(name).record }, { data });
   // The kubelet refreshes the mounts of a pod that changes. For a user who may not patch pods it does so within about a minute.

@@ -1,0 +1,78 @@
+/** A single server on a cluster whose volume is lost. Each test goes on from the one before. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { parseStamp, type DataStamp } from '../../src/database/data-stamp.ts';
+import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import type { AppObject, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { appCondition } from '../../src/platform/kubernetes/verbs/readiness.ts';
+import { startHoldfast, type Holdfast } from './support/holdfast.ts';
+import { ReplicatedApp } from './support/replicated-app.ts';
+
+const namespace = 'storage-faults';
+const POD = 'ledger-database-0';
+
+describe('the volume of a single server', () => {
+  const resources = new AsyncDisposableStack();
+  let holdfast: Holdfast;
+  let app: ReplicatedApp;
+
+  before(async () => {
+    holdfast = resources.use(await startHoldfast());
+    app = resources.use(await ReplicatedApp.start(holdfast, namespace));
+  });
+  after(() => resources.disposeAsync());
+
+  const kubectl = (...args: string[]): Promise<string> =>
+    holdfast.cluster.kubectl([`--namespace=${namespace}`, ...args]);
+
+  async function record(): Promise<DataStamp | undefined> {
+    const ref = { namespace, name: 'ledger-database-record' };
+    return parseStamp(
+      (await holdfast.client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, ref))?.data?.['record.json'],
+    );
+  }
+
+  async function stamped(): Promise<void> {
+    await app.until('the record has the stamp', async () => ((await record())?.epoch ?? 0) > 0);
+  }
+
+  async function stalled(): Promise<void> {
+    await app.until('the App says what is wrong', async () => {
+      const object = await holdfast.client.get<AppObject>(RESOURCE_TYPES.App, { namespace, name: 'ledger' });
+      const { message = '' } = (object && appCondition(object, 'Stalled')) ?? {};
+      return new RegExp(`is empty.*holdfast database switchover --to ${POD}`).test(message);
+    });
+  }
+
+  it('stops the App when it comes back empty', async () => {
+    await stamped();
+    await kubectl('delete', `pvc/data-${POD}`, `pod/${POD}`);
+    await stalled();
+    await assert.rejects(app.verb('database', 'status'), /ended with 1[^]*is empty/);
+  });
+
+  it('is not initialised when the record is lost as well', async () => {
+    await kubectl('delete', 'configmap/ledger-database-record', `pod/${POD}`);
+    await app.until('the record is back', async () => (await record())?.epoch === 0);
+    await stalled();
+  });
+
+  it('is initialised once that is accepted, and gets the migrations again', async () => {
+    const job = (): Promise<string> => kubectl('get', 'jobs', '--output=jsonpath={.items[*].metadata.uid}');
+    const earlier = await job();
+    await app.verb('database', 'switchover', '--to', POD);
+    await app.ready();
+    await stamped();
+    assert.ok(!['', earlier].includes(await job()));
+  });
+
+  it('starts afresh when the App was removed with its volume and its passwords', async () => {
+    const { history } = (await record()) ?? {};
+    await kubectl('delete', 'apps.holdfast.dev/ledger', '--cascade=foreground');
+    await kubectl('delete', 'pvc,secret', '--selector=holdfast.dev/app=ledger');
+    await app.apply({ topology: 'single' });
+    await app.ready();
+    await stamped();
+    assert.notEqual((await record())?.history, history);
+  });
+});

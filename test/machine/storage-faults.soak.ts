@@ -1,0 +1,173 @@
+/** Storage faults on a machine: under a running server, at a change of topology, and in state folders of the release before stamps. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync, lstatSync, readFileSync } from 'node:fs';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { createConnection } from 'mysql2/promise';
+import { connectionOptions } from '../../src/database/connection-url.ts';
+import { readStampFile, storedData } from '../../src/database/data-stamp.ts';
+import { statusWhen } from '../machine-services/support.ts';
+import { killNow, VERB_TIMEOUT_MS, type AppFolder } from '../support/app-folder.ts';
+import { eventually } from '../support/haproxy.ts';
+import { checkOut, UNSTAMPED, type CheckedOut } from '../support/released.ts';
+import { accept, addEntry, appWith, assertRefused, ready, restore, snapshot } from './storage.ts';
+
+const LACKS_RELEASE = `this clone lacks the commit ${UNSTAMPED}: git fetch --unshallow`;
+
+function runReleased({ program }: CheckedOut, app: AppFolder, ...args: string[]): void {
+  execFileSync(process.execPath, [program, ...args], {
+    cwd: app.path,
+    timeout: VERB_TIMEOUT_MS,
+    stdio: 'pipe',
+  });
+}
+
+async function hasStandby(app: AppFolder): Promise<void> {
+  await eventually('all members are ready, and one is the standby', async () => {
+    const { code, stdout } = await app.run(['database', 'status']);
+    return code === 0 && stdout.match(/ ready /g)?.length === 3;
+  });
+}
+
+/** As a client without special privileges. */
+async function query(app: AppFolder, sql: string): Promise<unknown> {
+  const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
+  await using connection = await createConnection(connectionOptions(url));
+  return (await connection.query(sql))[0];
+}
+
+test('a server whose data is replaced while it runs refuses writes, and restarts once that is accepted', async () => {
+  await using app = await appWith('single');
+  await app.must('up', '--detach');
+  await addEntry(app, 1);
+  await app.must('down');
+  const older = snapshot(app, 'older');
+  await app.must('up', '--detach');
+  await addEntry(app, 2);
+  await restore(app, older);
+  await statusWhen(app, 'the server has failed', ({ database }) => database.state === 'failed');
+  await eventually('it refuses writes', () =>
+    query(app, 'DELETE FROM entry WHERE n = 0').then(
+      () => false,
+      (error: { errno?: number }) => error.errno === 1290,
+    ),
+  );
+  await accept(app);
+  assert.equal(await addEntry(app, 3), 2);
+
+  await rm(app.state.database, { recursive: true });
+  killNow(app.pids()['database'] ?? 0);
+  await statusWhen(app, 'it is empty', ({ database }) => database.problem?.includes('is empty') === true);
+  assert.equal(existsSync(app.state.database), false);
+  await accept(app);
+  assert.equal(await addEntry(app, 4), 1, 'the migrations have run again');
+});
+
+test('the epoch rises with writes, so a snapshot of a running server is older after a crash', async () => {
+  await using app = await appWith('single');
+  await app.must('up', '--detach');
+  const { stamp } = await storedData(app.state.database);
+  await addEntry(app, 1);
+  await eventually('the record has moved on', async () => {
+    const record = await readStampFile(app.state.databaseRecord);
+    return stamp !== undefined && record?.history === stamp.history && record.epoch > stamp.epoch;
+  });
+});
+
+test('data of another installation is refused, corrupt data is left alone, and a removed state folder starts afresh', async () => {
+  await using app = await appWith('single');
+  await app.must('up', '--detach');
+  await app.must('down');
+  const foreign = snapshot(app, 'foreign');
+  await rm(app.state.root, { recursive: true });
+  await app.must('up', '--detach');
+  await app.must('down');
+  const own = snapshot(app, 'own');
+  await restore(app, foreign);
+  await assertRefused(app, 'another database');
+  await app.must('down');
+
+  await restore(app, own);
+  const tablespace = join(app.state.database, 'data', 'ibdata1');
+  const garbage = Buffer.alloc((await readFile(tablespace)).length, 'garbage');
+  await writeFile(tablespace, garbage);
+  assert.equal((await app.run(['up', '--detach'])).code, 1);
+  assert.match((await app.run(['status'])).stdout, /last lines of database[^]*InnoDB/);
+  assert.ok(garbage.equals(await readFile(tablespace)));
+});
+
+test('a single server of the release before stamps gets one while it runs; its lost data is refused', async (t) => {
+  await using released = await checkOut(UNSTAMPED);
+  if (released === undefined) return t.skip(LACKS_RELEASE);
+  await using app = await appWith('single');
+  runReleased(released, app, 'up', '--detach');
+  runReleased(released, app, 'down');
+  await using lost = await appWith('single');
+  execFileSync('cp', ['-a', app.state.root, lost.path]);
+  await rm(lost.state.database, { recursive: true });
+  await assertRefused(lost, 'is empty');
+
+  runReleased(released, app, 'up', '--detach');
+  const before = app.pids();
+  for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
+  await app.must('up', '--detach');
+  await eventually(
+    'there is a record',
+    async () => (await readStampFile(app.state.databaseRecord))?.isSingle === true,
+  );
+  assert.equal(app.pids()['database'], before['database']);
+  assert.equal(await addEntry(app, 1), 1);
+});
+
+test('the state folder of running members is migrated, and they are replaced once', async (t) => {
+  await using released = await checkOut(UNSTAMPED);
+  if (released === undefined) return t.skip(LACKS_RELEASE);
+  await using app = await appWith('replication');
+  const version = (): unknown => JSON.parse(readFileSync(join(app.state.root, 'version.json'), 'utf8'));
+  runReleased(released, app, 'up', '--detach');
+  await hasStandby(app);
+  await query(app, 'INSERT INTO entry VALUES (1)');
+  const before = app.pids();
+  for (const { pid, id } of app.processes()) if (id === undefined) killNow(pid);
+  await app.must('up', '--dry-run');
+  assert.deepEqual([version(), existsSync(app.state.databaseLease)], [{ version: 1 }, false]);
+
+  await app.must('up', '--detach');
+  const parts = ['database', 'database-2', 'database-3', 'database-proxy'];
+  await eventually('all are replaced', () =>
+    parts.every((id) => ![undefined, before[id]].includes(app.pids()[id])),
+  );
+  await hasStandby(app);
+  await ready(app);
+  assert.deepEqual(version(), { version: 2 });
+  for (const name of ['lease', 'members'])
+    assert.ok(lstatSync(join(app.state.database, name)).isSymbolicLink());
+  assert.ok(existsSync(join(app.state.databaseMembers, 'database-2', 'data')));
+  assert.equal(existsSync(join(app.state.databaseMembers, 'database-2', 'data.replaced')), false);
+  assert.deepEqual(await query(app, 'SELECT n FROM entry'), [{ n: 1 }]);
+  const after = app.pids();
+  await app.killController();
+  await app.must('up', '--detach');
+  assert.deepEqual(app.pids(), after);
+});
+
+test('members of the release before stamps become a single server, unless the first one is empty', async (t) => {
+  await using released = await checkOut(UNSTAMPED);
+  if (released === undefined) return t.skip(LACKS_RELEASE);
+  await using app = await appWith('replication');
+  runReleased(released, app, 'up', '--detach');
+  await hasStandby(app);
+  await query(app, 'INSERT INTO entry VALUES (1)');
+  runReleased(released, app, 'down');
+  const [data, aside] = [join(app.state.database, 'data'), join(app.path, 'aside')];
+  execFileSync('mv', [data, aside]);
+  await app.edit('replication', 'single');
+  await assertRefused(app, 'is empty');
+  assert.ok(existsSync(app.state.databaseLease), 'the members could still go on');
+  execFileSync('mv', [aside, data]);
+  await ready(app);
+  assert.equal(await addEntry(app, 2), 2);
+  assert.equal(existsSync(app.state.databaseLease), false);
+});
