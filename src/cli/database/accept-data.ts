@@ -16,6 +16,8 @@ import type { SwitchoverOptions } from './database-options.ts';
 
 /** A mounted ConfigMap can take more than a minute to reach its pod, and crash recovery follows. */
 const START_TIMEOUT_MS = 180_000;
+/** A server that has crashed before counts as failed until its next start is due. */
+const RESTART_TIMEOUT_MS = 30_000;
 
 /** @returns the exit code, or undefined when this is a switchover between several servers */
 export async function acceptData(
@@ -74,10 +76,12 @@ async function writeRecord(
 
 async function started(control: ApplicationControl, id: string, interrupted: AbortSignal): Promise<void> {
   const limit = AbortSignal.any([interrupted, AbortSignal.timeout(START_TIMEOUT_MS)]);
+  let refusedAt = performance.now();
   for (;;) {
     const { state, problem } = (await control.status())?.database ?? {};
     if (state === 'ready') return;
-    if (limit.aborted || (state === 'failed' && !isMismatchProblem(problem)))
+    if (isMismatchProblem(problem)) refusedAt = performance.now();
+    if (limit.aborted || (state === 'failed' && performance.now() - refusedAt > RESTART_TIMEOUT_MS))
       throw new OperationError(`the data is accepted, but ${id} has not started. See: holdfast status`);
     await sleep(control.pace);
   }
