@@ -98,7 +98,7 @@ test('an application that is copied and moved while it runs goes on, and its cop
 test('every verb refuses state of an unknown version, and touches nothing', async () => {
   await using app = await AppFolder.create(file);
   for (const [version, refused] of [
-    ['{"version": 2}', verbs],
+    ['{"version": 99}', verbs],
     ['not json', [['up'], ['down']]],
     ['', [['up'], ['down']]],
   ] as const) {
