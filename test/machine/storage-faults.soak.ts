@@ -171,3 +171,34 @@ test('members of the release before stamps become a single server, unless the fi
   assert.equal(await addEntry(app, 2), 2);
   assert.equal(existsSync(app.state.databaseLease), false);
 });
+
+test('running members go on when the folder of the first one is removed, and its links come back', async () => {
+  await using app = await appWith('replication');
+  await app.must('up', '--detach');
+  await hasStandby(app);
+  await query(app, 'INSERT INTO entry VALUES (1)');
+  await app.must('database', 'switchover');
+  await hasStandby(app);
+  await rm(app.state.database, { recursive: true, maxRetries: 5 });
+  killNow(app.pids()['database'] ?? 0);
+  const again = ['lease', 'members', 'data'].map((name) => join(app.state.database, name));
+  await eventually('the links and a clone are there', () => again.every(existsSync));
+  await hasStandby(app);
+  assert.deepEqual(await query(app, 'SELECT n FROM entry'), [{ n: 1 }]);
+});
+
+test('an older first member does not go on as a single server', async () => {
+  await using app = await appWith('replication');
+  const run = async (entry: number): Promise<void> => {
+    await app.must('up', '--detach');
+    await hasStandby(app);
+    await query(app, `INSERT INTO entry VALUES (${entry})`);
+    await app.must('down');
+  };
+  await run(1);
+  const older = snapshot(app, 'older');
+  await run(2);
+  await restore(app, older);
+  await app.edit('replication', 'single');
+  await assertRefused(app, 'is older');
+});

@@ -19,3 +19,16 @@ test('servers on a cluster are shown with position, lag and trouble, and as they
   assert.deepEqual(members, [lost, { ...other, ...said }]);
   assert.deepEqual(members.map(progressOf), ['', '0-1-7, 3 s behind']);
 });
+
+test('a single server on a cluster is shown with a warning when its volume fills up', async () => {
+  const body = Buffer.from(JSON.stringify({ volume: { size: 100, used: 85, free: 15 } }));
+  const raw = (_: string, path: string): Promise<unknown> =>
+    Promise.resolve({ status: path.endsWith('/proxy/state') ? 200 : 404, body });
+  const database = {
+    topology: 'single',
+    state: 'ready',
+    members: [{ id: 'db-0', role: 'primary', state: 'ready' }],
+  } as const;
+  const { members = [] } = await withAgentsWords(database, { raw } as Pick<KubeClient, 'raw'>, 'team');
+  assert.match(String(members[0]?.warnings), /85 % full/);
+});

@@ -5,7 +5,9 @@
 import { defined } from '../../app/defined.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import type { Status } from '../../controller/status.ts';
+import type { AgentState } from '../../database/agent/agent-state.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
+import { volumeWarnings } from '../../database/storage/volume-warning.ts';
 import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
 import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
@@ -18,19 +20,28 @@ export async function withAgentsWords(
   client: Pick<KubeClient, 'raw'>,
   namespace: string,
 ): Promise<Status['database']> {
-  if (!hasSeveralServers(database)) return database;
-  const ask = async (id: string): Promise<MemberState | undefined> => {
+  if (database.topology !== 'single' && !hasSeveralServers(database)) return database;
+  const ask = async <State>(id: string, path: string): Promise<State | undefined> => {
     const pod = objectPath(RESOURCE_TYPES.Pod, { namespace, name: `${id}:${PORTS.state}` }, 'proxy');
     try {
       const signal = AbortSignal.timeout(ANSWER_TIMEOUT);
-      const { status, body } = await client.raw('GET', `${pod}/member`, { signal });
-      return status === 200 ? (JSON.parse(body.toString()) as MemberState) : undefined;
+      const { status, body } = await client.raw('GET', `${pod}/${path}`, { signal });
+      return status === 200 ? (JSON.parse(body.toString()) as State) : undefined;
     } catch {
       return undefined;
     }
   };
   const members = (database.members ?? []).map(async (member) => {
-    const { gtid, behind, warnings, problem = member.problem } = (await ask(member.id)) ?? {};
+    if (database.topology === 'single') {
+      const warnings = volumeWarnings((await ask<AgentState>(member.id, 'state'))?.volume);
+      return warnings.length === 0 ? member : { ...member, warnings };
+    }
+    const {
+      gtid,
+      behind,
+      warnings,
+      problem = member.problem,
+    } = (await ask<MemberState>(member.id, 'member')) ?? {};
     return { ...member, ...defined({ gtid, behind, problem, warnings }) };
   });
   return { ...database, members: await Promise.all(members) };

@@ -25,7 +25,7 @@ export function addDatabase(
     'let another server take the writes; none is lost',
     async (c, o) =>
       (await (await import('./accept-data.ts')).acceptData(o, c)) ??
-      (await import('./database.ts')).switchover(o, c),
+      (await import('./switchover.ts')).switchover(o, c),
   ).option(
     '--to <id>',
     'which one (default: the standby); of a database that has stopped, the one whose data counts',

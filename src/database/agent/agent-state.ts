@@ -9,7 +9,7 @@ export const agentStateSchema = z.object({
   /** Which accounts the running server has; none until it has answered. */
   accounts: z.object({ names: z.array(z.string()), digest: z.string() }).optional(),
   /** The volume, in bytes. */
-  volume: z.object({ size: z.number(), free: z.number() }).optional(),
+  volume: z.object({ size: z.number(), free: z.number(), used: z.number().default(0) }).optional(),
   version: z.string().optional(),
   /** Of a single server: what the record should say, and why the server must not work on its data. */
   stamp: stampSchema.optional(),

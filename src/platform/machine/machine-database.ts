@@ -15,7 +15,9 @@ import type { WantedServer } from '../../database/server/prepare-server.ts';
 import type { ServerProcess } from '../../database/server/server-process.ts';
 import { ServerSupervisor } from '../../database/server/server-supervisor.ts';
 import { ServerWatch, type Ask } from '../../database/server/server-watch.ts';
+import { volumeOf } from '../../database/server/volume.ts';
 import { memoryIn, serverPaths } from '../../database/single-server.ts';
+import { volumeWarnings } from '../../database/storage/volume-warning.ts';
 import { readIfThere } from '../json-file.ts';
 import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../observation.ts';
 import { PreparationOutdated } from '../platform.ts';
@@ -111,8 +113,11 @@ export class MachineDatabase {
       case 'external':
         this.#elsewhere ??= this.#watchElsewhere();
         return { ...this.#elsewhere.state, address: prepared.address };
-      case 'single':
-        return databaseOf([await this.#single(prepared.port)]);
+      case 'single': {
+        const warnings = volumeWarnings(await volumeOf(this.#state.database));
+        const member = await this.#single(prepared.port);
+        return databaseOf([warnings.length === 0 ? member : { ...member, warnings }]);
+      }
       case 'replication':
       case 'galera':
         return this.#members.observe(prepared);
