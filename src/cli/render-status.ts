@@ -1,6 +1,7 @@
 /** The words for a status: one line a part, aligned, the same live and at rest. Pure. */
 import { styleText } from 'node:util';
 import { defined } from '../app/defined.ts';
+import { needsOperator } from '../database/recovery/data-report.ts';
 import { progressOf } from './database/member-words.ts';
 import { counted, duration } from '../app/words.ts';
 import type { ContractStatus } from '../controller/contract.ts';
@@ -62,7 +63,10 @@ function renderMembers(members: NonNullable<ShownStatus['database']['members']>,
   return members.map((member) => {
     const { id, role, state, address = '', problem } = member;
     const text = [role, address, progressOf(member)].filter((words) => words !== '').join(', ');
-    return part({ name: `  ${id}`, text, state, ...defined({ problem }) }, paint);
+    return part(
+      { name: `  ${id}`, text, state, ...defined({ problem: needsOperator(problem) ? undefined : problem }) },
+      paint,
+    );
   });
 }
 

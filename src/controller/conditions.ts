@@ -3,6 +3,7 @@
  * which Helm, Argo CD and `kubectl wait` know whether something is there. Each has a sentence that says
  * what is the case and, where somebody has to act, what to do. Pure.
  */
+import { needsOperator } from '../database/recovery/data-report.ts';
 import { isMismatchProblem } from '../database/server/data-record.ts';
 import type { StatusCondition } from './status-condition.ts';
 import type { RoundResult } from './reconcile.ts';
@@ -54,7 +55,8 @@ function unready(waits: string, paused: boolean): Words {
 /** Something that waiting will not correct. */
 function stalledBy(result: RoundResult): Words | undefined {
   const { problem = '' } = result.status?.database ?? {};
-  return isMismatchProblem(problem) ? ['DataMismatch', `database: ${problem}`] : stalledRelease(result);
+  const isAboutData = isMismatchProblem(problem) || needsOperator(problem);
+  return isAboutData ? ['DataMismatch', `database: ${problem}`] : stalledRelease(result);
 }
 
 function stalledRelease({

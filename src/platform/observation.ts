@@ -2,6 +2,7 @@
  * What a platform sees of a running application: a plain value, taken at one moment, that planning
  * and `status` work from. All times are milliseconds since the epoch.
  */
+import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';
 import type { ParticipantAnswer } from '../routing/hand-over/participant-client.ts';
 import type { Member } from '../protocol/told-table.ts';
@@ -140,6 +141,12 @@ export interface LedgerObservation extends Pick<ServerState, 'state' | 'problem'
 
 export function databaseOf(members: readonly DatabaseMember[]): DatabaseObservation {
   return { state: 'unready', ...members.find(({ role }) => role === 'primary'), members };
+}
+
+/** What it means for the database that its members cannot choose a primary. @param blocked as the lease says it */
+export function blockedDatabase(blocked: string | null | undefined): Partial<DatabaseObservation> {
+  if (blocked === null || blocked === undefined) return {};
+  return { problem: blocked, state: needsOperator(blocked) ? 'failed' : 'unready' };
 }
 
 export interface MigrationsObservation {

@@ -6,6 +6,7 @@ import { hasSeveralServers } from '../../app/several-servers.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
 import type { Status } from '../../controller/status.ts';
 import { connectionUrl } from '../../database/connection-url.ts';
+import { needsOperator } from '../../database/recovery/data-report.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { LeaseStore } from '../../database/replication/lease-store.ts';
@@ -54,7 +55,11 @@ function memberLine(member: DatabaseMember): string {
   const { id, role, state, address = '', problem, warnings = [] } = member;
   const line =
     `${id.padEnd(12)} ${role.padEnd(8)} ${state.padEnd(9)} ${address} ${progressOf(member)}`.trimEnd();
-  const notes = [...(problem === undefined ? [] : [problem]), ...warnings.map((text) => `warning: ${text}`)];
+  // The outlook says once for all members why they are blocked.
+  const notes = [
+    ...(problem === undefined || needsOperator(problem) ? [] : [problem]),
+    ...warnings.map((text) => `warning: ${text}`),
+  ];
   return [line, ...notes].join('\n  ');
 }
 

@@ -42,15 +42,23 @@ export function awaiting(needed: readonly Reported[]): Undecided | undefined {
   return { kind: 'ask', why: `${missing.map(({ id }) => id).join(', ')} may have later writes`, awaited };
 }
 
+const STOPPED = 'Holdfast has stopped, because it cannot prove which server has every acknowledged write';
+const WAITS = 'Holdfast waits, because it cannot prove yet which server has every acknowledged write';
+
+/** Whether this is a `blockedText` that waiting will not change. */
+export function needsOperator(problem: string | null | undefined): boolean {
+  return problem?.startsWith(STOPPED) === true;
+}
+
 /** Names the reason, every member's position and the command that continues. */
 export function blockedText(
-  { why }: Undecided,
+  { why, awaited }: Undecided,
   members: readonly Reported[],
   history: string | null,
 ): string {
   const positions = members.map(({ id, data }) => `${id}: ${describe(data, history)}`).join('; ');
   return (
-    `Holdfast cannot prove which server has every acknowledged write: ${why}. Positions: ${positions}. ` +
+    `${awaited === undefined ? STOPPED : WAITS}: ${why}. Positions: ${positions}. ` +
     'Bring the missing server or volume back, or continue with the data of one server and give up what it lacks: ' +
     'holdfast database switchover --to ID'
   );

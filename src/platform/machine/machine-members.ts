@@ -7,6 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import { OperationError } from '../../app/failure.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
+import { needsOperator } from '../../database/recovery/data-report.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import { topologyOf, type Lease } from '../../database/replication/lease.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
@@ -14,7 +15,12 @@ import { nextToReplace } from '../../database/replication/next-to-replace.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { serverPaths } from '../../database/single-server.ts';
-import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../observation.ts';
+import {
+  blockedDatabase,
+  databaseOf,
+  type DatabaseMember,
+  type DatabaseObservation,
+} from '../observation.ts';
 import { keepLayout } from './database-layout.ts';
 import type { DatabaseParts } from './database-parts.ts';
 import {
@@ -66,6 +72,7 @@ export class MachineMembers {
     return {
       ...defined({ problem: members.some(({ role }) => role === 'primary') ? undefined : problem }),
       ...databaseOf(members),
+      ...blockedDatabase(members.find((member) => needsOperator(member.problem))?.problem),
       address: `${HOST}:${prepared.writePort}`,
       missing,
       ...(table.isRunning(DATABASE_PROXY) && !this.#isChanging(prepared) ? {} : { state: 'starting' }),

@@ -5,6 +5,7 @@ import type { App } from '../../../app/model.ts';
 import { parseConnectionUrl } from '../../../database/connection-url.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import {
+  blockedDatabase,
   databaseOf,
   type DatabaseObservation,
   type InstanceObservation,
@@ -183,6 +184,7 @@ function seenDatabase(
   const trial = observeTrial(input, silent);
   return {
     ...databaseOf(members),
+    ...blockedDatabase(lease?.blocked),
     address,
     ...membersChange(wanted.app, view, input),
     ...defined({ volumeProblem: problems.find(Boolean), trial, outlook: outlookOf(wanted.app, view, input) }),
