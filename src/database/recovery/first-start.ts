@@ -33,7 +33,7 @@ export function isRolledBack({ history, epoch, position }: Lease, members: reado
 export function firstStart(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
   const first = members.find(({ id }) => id === lease.primary) ?? members[0];
   if (first?.data === undefined)
-    return { kind: 'ask', why: `the data of ${first?.id} has to come first`, awaited: 'starting' };
+    return { kind: 'ask', why: 'the server whose data comes first does not respond', awaited: 'starting' };
   const { id, data } = first;
   if (!data.hasData) return initialising(id, members);
   if (lease.primary === null && data.history !== undefined) return undefined;

@@ -146,7 +146,7 @@ export class AgentServer implements MemberServer {
   }
 
   async start(as: Start['as'], life: string): Promise<void> {
-    const { supervisor, child, admin, signal, onStart, onStarted } = this.#parts;
+    const { supervisor, child, onStart, onStarted } = this.#parts;
     const { folder } = this.#parts.place;
     // A replica has only what a primary has sent, and discarding the end of that could drop acknowledged writes.
     const wasReplica = (await relayLogs(folder)).length > 0;
@@ -162,6 +162,11 @@ export class AgentServer implements MemberServer {
     await supervisor.start();
     this.#stored = await this.#read();
     await onStarted(child.pid ?? 0, start);
+    await this.#untilAnswer();
+  }
+
+  async #untilAnswer(): Promise<void> {
+    const { child, admin, signal } = this.#parts;
     const isGalera = (await readIfThere(this.#history)) === GALERA;
     const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
     for (;;) {
