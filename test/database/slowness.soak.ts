@@ -80,9 +80,12 @@ test('the timeout grows when failovers follow each other, and status says so', (
     for (let n = 0; n < 2; n += 1) {
       await redundant(database);
       const { primary, epoch } = await database.healthy();
-      const agent = database.agents.get(primary ?? '') ?? assert.fail();
-      agent.kill('SIGSTOP');
-      await database.changed(epoch).finally(() => agent.kill('SIGCONT'));
+      const pids = [
+        database.serverOf(primary ?? ''),
+        database.agents.get(primary ?? '')?.pid ?? assert.fail(),
+      ];
+      for (const pid of pids) process.kill(pid, 'SIGSTOP');
+      await database.changed(epoch).finally(() => pids.forEach((pid) => process.kill(pid, 'SIGCONT')));
     }
     assert.match(
       outlook('replication', await database.healthy()).sentence,
