@@ -1,24 +1,99 @@
+/** Follows the tables of a member's server: warns of unsafe ones, and holds back a topology change that they rule out. */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { UpkeepParts } from '../agent/upkeep-parts.ts';
+import type { MemberState } from '../replication/member-parts.ts';
+import { tablesMark } from '../server/tables-mark.ts';
+import { serverPaths } from '../single-server.ts';
+import { tolerateMemoryTables } from './memory-tables.ts';
+import { tablesIn, tablesQuery } from './read-tables.ts';
+import { resendMemoryTable } from './resend-memory-tables.ts';
+import { changeRefusal, tableWarnings, type Table } from './table-safety.ts';
 
 export interface TableWatchParts extends UpkeepParts {
   readonly database: string;
   readonly isPrimary: () => boolean;
+  /** The state of each other member, undefined where it does not answer. Without it MEMORY tables are not sent again. */
+  readonly others?: () => Promise<readonly (MemberState | undefined)[]>;
 }
 
+const POLL_MS = 1_000;
+
 export class TableWatch {
-  readonly parts: TableWatchParts;
-  warnings: readonly string[] = [];
+  readonly #parts: TableWatchParts;
+  #tables: readonly Table[] = [];
+  /** The state of the data folder when the tables were read. While it stays the same, the server is not queried. */
+  #mark: string | undefined;
+  /** Why the pending topology change is held back. */
+  #refusal: string | undefined;
+  /** For each MEMORY table, the run ids of the replicas that have its rows from this primary. */
+  readonly #sent = new Map<string, readonly string[]>();
 
   constructor(parts: TableWatchParts) {
-    this.parts = parts;
+    this.#parts = parts;
+  }
+
+  get warnings(): readonly string[] {
+    const [topology, isPrimary] = [this.#parts.topology(), this.#parts.isPrimary()];
+    const held = isPrimary && this.#refusal !== undefined ? [this.#refusal] : [];
+    return [...held, ...tableWarnings(this.#tables, { topology, isPrimary })];
   }
 
   /** Runs until the signal is aborted, and never rejects. */
-  async run(_signal: AbortSignal): Promise<void> {}
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      // What fails here, such as a table that is locked, is tried again at the next poll.
+      if (await this.#refresh()) await this.#resendMemoryTables().catch(() => undefined);
+      await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
+    }
+  }
 
   /** Whether the primary may lead a change to this topology. */
-  async allows(_topology: SeveralServers): Promise<boolean> {
-    return true;
+  async allows(topology: SeveralServers): Promise<boolean> {
+    if (!(await this.#refresh())) return false;
+    const refusal = changeRefusal(this.#tables, topology);
+    if (refusal !== undefined && refusal !== this.#refusal) this.#parts.log(refusal);
+    this.#refusal = refusal;
+    return refusal === undefined;
+  }
+
+  /** @returns whether the tables are known, which they are not while the server is down or being cloned */
+  async #refresh(): Promise<boolean> {
+    try {
+      const mark = await tablesMark(serverPaths(this.#parts.folder).data);
+      if (mark !== this.#mark) [this.#tables, this.#mark] = [await this.#read(), mark];
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async #resendMemoryTables(): Promise<void> {
+    const { connect, database, topology, isPrimary, others } = this.#parts;
+    const tables = this.#tables.filter(({ engine }) => engine === 'MEMORY');
+    if (topology() !== 'replication' || !isPrimary() || tables.length === 0) return this.#sent.clear();
+    const replicas = ((await others?.()) ?? []).flatMap((state) =>
+      state?.applies === true && state.life !== undefined ? [state.life] : [],
+    );
+    for (const { name } of tables) {
+      if (replicas.every((run) => this.#sent.get(name)?.includes(run))) continue;
+      const session = await connect();
+      await resendMemoryTable(session, database, name).finally(() => session.close());
+      this.#sent.set(name, replicas);
+    }
+  }
+
+  async #read(): Promise<Table[]> {
+    const { connect, database, topology } = this.#parts;
+    const session = await connect();
+    try {
+      const tables = tablesIn(await session.rows(tablesQuery(database)));
+      // The primary needs it too, because it may become a replica without a restart.
+      if (topology() === 'replication' && tables.some(({ engine }) => engine === 'MEMORY'))
+        await tolerateMemoryTables(session);
+      return tables;
+    } finally {
+      session.close();
+    }
   }
 }

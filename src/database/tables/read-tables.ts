@@ -1,0 +1,28 @@
+/** Reads the engine and the key of each table from a server. */
+import { hexText } from '../accounts.ts';
+import type { Table } from './table-safety.ts';
+
+/**
+ * Its rows have `name`, `engine` and `hasKey`. It selects only what the server reads from the definition files. Opening a
+ * MEMORY table for its statistics could write a TRUNCATE to the binary log.
+ */
+export function tablesQuery(database: string): string {
+  const schema = `TABLE_SCHEMA = ${hexText(database)}`;
+  const keyed = `SELECT BINARY TABLE_NAME FROM information_schema.COLUMNS WHERE ${schema} AND COLUMN_KEY = 'PRI'`;
+  return (
+    `SELECT TABLE_NAME AS name, ENGINE AS engine, BINARY TABLE_NAME IN (${keyed}) AS hasKey ` +
+    `FROM information_schema.TABLES WHERE ${schema} AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED') ` +
+    'AND ENGINE IS NOT NULL'
+  );
+}
+
+/** Sorted by name. */
+export function tablesIn(rows: readonly Readonly<Record<string, unknown>>[]): Table[] {
+  return rows
+    .map(({ name, engine, hasKey }) => ({
+      name: String(name),
+      engine: String(engine),
+      hasKey: Number(hasKey) === 1,
+    }))
+    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}

@@ -1,0 +1,52 @@
+/** Reads the tables of a data folder, whether its server runs, has stopped or has crashed. */
+import { copyFile, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { startTool, type ToolPlace } from '../replication/tool.ts';
+import { offlineServer } from '../server/offline-server.ts';
+import { tablesIn, tablesQuery } from './read-tables.ts';
+import type { Table } from './table-safety.ts';
+
+const READ_TIMEOUT_MS = 120_000;
+
+/**
+ * A throwaway server reads copies of the definition files, so the data is never opened or recovered.
+ * @throws OperationError when that server fails
+ */
+export async function storedTables(data: string, database: string, place: ToolPlace): Promise<Table[]> {
+  const scratch = await mkdtemp(join(place.scratch, 'holdfast-tables-'));
+  try {
+    const [copy, result] = [join(scratch, 'data'), join(scratch, 'tables')];
+    await copyDefinitions(data, copy);
+    const command = [
+      ...offlineServer(copy, { ...place, scratch }),
+      '--bootstrap',
+      '--innodb-log-file-size=4M',
+    ];
+    const { child, done } = startTool(command, place, AbortSignal.timeout(READ_TIMEOUT_MS));
+    // If it exits before it has read this, `done` says why.
+    child.stdin?.on('error', () => undefined);
+    child.stdin?.end(
+      `SELECT JSON_OBJECT('name', name, 'engine', engine, 'hasKey', hasKey) FROM (${tablesQuery(database)}) found ` +
+        "INTO OUTFILE '../tables' CHARACTER SET utf8mb4 FIELDS ESCAPED BY '';\n",
+    );
+    await done;
+    const lines = (await readFile(result, 'utf8')).split('\n').filter((line) => line !== '');
+    return tablesIn(lines.map((line) => JSON.parse(line) as Record<string, unknown>));
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+const SYSTEM_FOLDERS = new Set(['mysql', 'performance_schema', 'sys']);
+
+/** Of every database but the server's own, because the name of a folder is an encoded form of the database's. */
+async function copyDefinitions(data: string, copy: string): Promise<void> {
+  await mkdir(copy);
+  for (const entry of await readdir(data, { withFileTypes: true })) {
+    if (!entry.isDirectory() || SYSTEM_FOLDERS.has(entry.name)) continue;
+    const [from, to] = [join(data, entry.name), join(copy, entry.name)];
+    await mkdir(to);
+    const files = (await readdir(from)).filter((file) => /^[^#].*\.(?:frm|par)$/.test(file));
+    for (const file of files) await copyFile(join(from, file), join(to, file));
+  }
+}

@@ -1,0 +1,135 @@
+/**
+ * Which tables are unsafe on a database with several servers, and the statement that fixes each. Lint, the migrator, the check
+ * before a topology change and the agents all decide by this module. Pure.
+ */
+import type { SeveralServers } from '../../app/several-servers.ts';
+import { quotedName } from '../accounts.ts';
+
+export interface Table {
+  readonly name: string;
+  /** As the server spells it, such as `InnoDB` or `MEMORY`. */
+  readonly engine: string;
+  /** It has a primary key, or a unique key of NOT NULL columns that the server uses as one. */
+  readonly hasKey: boolean;
+}
+
+export interface TableProblem {
+  readonly table: string;
+  /** The lint rule, by which a migration can also allow it. */
+  readonly rule: 'unsafe-engine' | 'no-primary-key';
+  /** A migration may not introduce it, and it stops a change to the topology. A table that exists only gets a warning. */
+  readonly isRefused: boolean;
+  readonly message: string;
+  /** SQL. */
+  readonly fix: string;
+}
+
+const LOST_AT_FAILOVER = 'Galera does not replicate its rows, so a failover or switchover loses them';
+
+/** What the server means by its error 4165. */
+export const GALERA_REFUSAL =
+  'Galera accepts only InnoDB tables: create the table with ENGINE=InnoDB, or first convert it with ALTER TABLE … ENGINE=InnoDB';
+
+export function tableProblems({ name, engine, hasKey }: Table, topology: SeveralServers): TableProblem[] {
+  const table = quotedName(name);
+  const problems: TableProblem[] = [];
+  if (engine !== 'InnoDB')
+    problems.push({
+      table: name,
+      rule: 'unsafe-engine',
+      isRefused: true,
+      message: `table ${table} uses the ${engine} engine: ${engineRisk(engine, topology)}`,
+      fix: `ALTER TABLE ${table} ENGINE=InnoDB`,
+    });
+  if (!hasKey)
+    problems.push({
+      table: name,
+      rule: 'no-primary-key',
+      // On replication it only delays a failover, whereas Galera does not support such a table.
+      isRefused: topology === 'galera',
+      message:
+        `table ${table} has no primary key: other servers may scan it for each changed row, ` +
+        (topology === 'galera' ? 'and all writes wait for them' : 'which delays a failover'),
+      fix: `ALTER TABLE ${table} ADD PRIMARY KEY (<columns that identify a row>)`,
+    });
+  return problems;
+}
+
+function engineRisk(engine: string, topology: SeveralServers): string {
+  if (topology === 'galera') return LOST_AT_FAILOVER;
+  return engine === 'MEMORY'
+    ? 'a replica loses its rows at each restart'
+    : 'it is not transactional, so a crash can leave the servers with different rows';
+}
+
+/** Whether each server may have other rows in a table of this engine, which converting it does not repair. */
+export function hasLocalRows(engine: string, topology: SeveralServers): boolean {
+  return topology === 'galera' ? engine !== 'InnoDB' : engine === 'MEMORY';
+}
+
+export function describeProblem({ message, fix }: TableProblem): string {
+  return `${message}. Fix: ${fix}`;
+}
+
+/** More would push everything else out of `status`. */
+const MOST_WARNINGS = 10;
+
+/** What a member reports about the tables that it has. A replica leaves to the primary what is the same on every server. */
+export function tableWarnings(
+  tables: readonly Table[],
+  { topology, isPrimary }: { readonly topology: SeveralServers; readonly isPrimary: boolean },
+): string[] {
+  const found = tables.flatMap((table) =>
+    tableProblems(table, topology).map((problem) => ({
+      problem,
+      isLocal: problem.rule === 'unsafe-engine' && hasLocalRows(table.engine, topology),
+    })),
+  );
+  // A former Galera writer may be the only server that has the rows, or even the table.
+  const warnings = found
+    .filter(({ isLocal }) => isPrimary || (isLocal && topology === 'galera'))
+    .toSorted((a, b) => Number(b.isLocal) - Number(a.isLocal))
+    .map(({ problem, isLocal }) => describeProblem(problem) + (isLocal ? IN_A_FILE : ''));
+  const more = warnings.length - MOST_WARNINGS;
+  if (more <= 0) return warnings;
+  return [...warnings.slice(0, MOST_WARNINGS), `and ${more} more; see: holdfast migrate check-tables`];
+}
+
+const IN_A_FILE = " (in a migration file, so that the primary's rows are then copied to the other servers)";
+
+/** Whether a member's warning says that it has rows which the next primary would lack. */
+export function warnsOfLostRows(warning: string): boolean {
+  return warning.includes(LOST_AT_FAILOVER);
+}
+
+/** Why a database with these tables can't change to the topology, a line for each table; undefined when it can. */
+export function changeRefusal(tables: readonly Table[], topology: SeveralServers): string | undefined {
+  const refused = tables.flatMap((table) => tableProblems(table, topology)).filter((one) => one.isRefused);
+  if (refused.length === 0) return undefined;
+  return [
+    `the database can't change to ${topology} until these tables are fixed under its present topology:`,
+    ...refused.map((problem) => `  ${describeProblem(problem)}`),
+  ].join('\n');
+}
+
+/** A table as SHOW CREATE TABLE prints it, which is one line for each column and key. */
+export function definedTable(name: string, definition: string): Table {
+  const lines = definition.split('\n');
+  const [, engine = 'InnoDB'] = /^\) ENGINE=(\w+)/m.exec(definition) ?? [];
+  const isNotNull = (column: string): boolean =>
+    lines.some((line) => line.startsWith(`  ${column} `) && / NOT NULL\b/.test(line.replaceAll(TEXTS, '')));
+  const hasKey = lines.some((line) => {
+    if (line.startsWith('  PRIMARY KEY ')) return true;
+    const [, columns, options = ''] = UNIQUE_KEY.exec(line) ?? [];
+    // In InnoDB a unique key by hash is a constraint only, and finds no row.
+    if (columns === undefined || options.startsWith(' USING HASH')) return false;
+    return (columns.match(NAMES) ?? []).every(isNotNull);
+  });
+  return { name, engine, hasKey };
+}
+
+const NAME = '`(?:[^`]|``)+`';
+const NAMES = new RegExp(NAME, 'g');
+const TEXTS = new RegExp(`${NAME}|'(?:[^'\\\\]|\\\\.)*'`, 'g');
+/** Of whole columns: the server does not use a key of prefixes as the primary key. */
+const UNIQUE_KEY = new RegExp(`^  UNIQUE KEY ${NAME} \\(((?:${NAME}(?: DESC)?,?)+)\\)(.*)`);
