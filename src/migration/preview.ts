@@ -2,13 +2,15 @@
 
 import { readSession } from './connect.ts';
 import { Journal } from './journal.ts';
-import { foreseePlan, lookAndPlan, pendingSteps } from './look.ts';
+import { lookAndPlan, pendingSteps } from './look.ts';
 import { MigrationRefused, shownStatement } from './migration-failure.ts';
 import type { MigrationSet, Phase, Statement } from './migration-set.ts';
 import { withTarget } from './with-target.ts';
 import { describeChange, describeDifference } from './schema-difference.ts';
 import { unrepeatable } from './session-plan.ts';
 import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
+import { readOwnTopology } from './tables/own-topology.ts';
+import { foreseeGuarded } from './tables/table-guard.ts';
 import { requireOwnHistory } from './take-over/foreign-obstacle.ts';
 
 export interface PreviewOptions {
@@ -51,13 +53,14 @@ export async function previewMigrations(options: PreviewOptions): Promise<Previe
     const { plan, live, rows } = await lookAndPlan(site, set);
     await requireOwnHistory(site, set, rows);
     if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
-    const pending = pendingSteps(plan.files);
-    if (pending.length === 0) return { statements: [], drift: [] };
+    if (pendingSteps(plan.files).length === 0) return { statements: [], drift: [] };
     const session = await readSession(connection);
-    const seen = await foreseePlan({ site, set, session, shadow, planned: plan.files, rows, live, signal });
+    const request = { site, set, session, shadow, planned: plan.files, rows, live, signal };
+    const { planned, foresight: seen } = await foreseeGuarded(request, await readOwnTopology(connection));
+    const pending = pendingSteps(planned);
     const steps = seen.kind === 'known' ? seen.steps : undefined;
     const withoutShadow = seen.kind === 'known' ? await seen.steps.finish() : seen.reason;
-    const needing = new Map(plan.files.flatMap(({ file }) => [...unrepeatable(file)]));
+    const needing = new Map(planned.flatMap(({ file }) => [...unrepeatable(file)]));
     const statements = pending.map(({ file, statement }, index): PreviewedStatement => {
       const { after, changes = [], error } = steps?.known(index) ?? {};
       return {

@@ -11,6 +11,7 @@ import { runStatement, type Workplace } from './run-statement.ts';
 import { mayLeaveTraces } from './session-traces.ts';
 import type { Rehearsed } from './shadow/rehearsal.ts';
 import { connectionLost, isFatal } from './statement-error.ts';
+import { keepingRows } from './tables/converted-rows.ts';
 
 /** A file whose last statement was applied. */
 export interface AppliedFile {
@@ -39,7 +40,9 @@ export async function runFile(
       ...(next === undefined ? {} : { next }),
     };
     const { backfill } = file;
-    await (backfill ? runBackfill(work, { ...task, backfill }) : runStatement(work, task));
+    if (backfill) await runBackfill(work, { ...task, backfill });
+    else
+      await keepingRows(work, { ...task, changes: expected?.changes ?? [] }, () => runStatement(work, task));
   }
   const done = { version: file.version, file: file.file, durationMs: performance.now() - startedAt };
   work.progress({ kind: 'applied', ...done });

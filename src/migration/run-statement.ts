@@ -6,6 +6,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
+import type { SeveralServers } from '../app/several-servers.ts';
 import { isAtomicSchemaChange, isPlainSetting, leadingWords } from './allowed-statement.ts';
 import type { ConnectionBeside } from './connection-beside.ts';
 import { sendGuarded, type LargeTables } from './copy-guard.ts';
@@ -47,6 +48,8 @@ export interface Workplace {
   readonly ownCommits: OwnCommits;
   /** URLs of replicas that a backfill must not leave behind. */
   readonly replicas: readonly string[];
+  /** Where Holdfast runs the database with several servers. */
+  readonly topology?: SeveralServers | undefined;
 }
 
 export interface Task {

@@ -3,6 +3,7 @@
  * will do, carries it out. It can be ended anywhere, and called again: every statement is applied once.
  */
 
+import type { SeveralServers } from '../app/several-servers.ts';
 import { CleanSession } from './clean-session.ts';
 import type { Target } from './connect.ts';
 import { ConnectionBeside } from './connection-beside.ts';
@@ -10,7 +11,7 @@ import { Expectations } from './expectations.ts';
 import { requireClearText, requireFitting, requirePacketSize } from './fitting.ts';
 import { Journal } from './journal.ts';
 import type { HeldLease } from './lease.ts';
-import { foreseePlan, lookAndPlan, pendingSteps, type Site } from './look.ts';
+import { lookAndPlan, pendingSteps, type Site } from './look.ts';
 import { holdLocks, type LockWishes } from './locks.ts';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
@@ -25,6 +26,8 @@ import type { Workplace } from './run-statement.ts';
 import type { ForeseenSteps } from './shadow/foresight.ts';
 import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
 import { readTableSizes, smallBytes } from './table-sizes.ts';
+import { readOwnTopology } from './tables/own-topology.ts';
+import { foreseeGuarded, type GuardedPlan } from './tables/table-guard.ts';
 import { withTarget } from './with-target.ts';
 
 export interface RunOptions {
@@ -105,10 +108,9 @@ async function migrate(target: Target, options: RunOptions): Promise<Done> {
   await site.journal.prepare();
   const lease = await locks.takeLease();
   await site.journal.takeOver(lease);
-  return {
-    applied: await applyPending(site, { options, session, beside, lease, later, isCluster: locks.isCluster }),
-    later,
-  };
+  const topology = await readOwnTopology(connection);
+  const run = { options, session, beside, lease, later, isCluster: locks.isCluster, topology };
+  return { applied: await applyPending(site, run), later };
 }
 
 interface Run {
@@ -119,22 +121,21 @@ interface Run {
   /** What is left for another phase. */
   readonly later: readonly MigrationFile[];
   readonly isCluster: boolean;
+  readonly topology: SeveralServers | undefined;
 }
 
 /** To be called with both locks. */
 async function applyPending(site: Site, run: Run): Promise<AppliedFile[]> {
-  const { options, session, later } = run;
+  const { options, session, later, topology } = run;
   const { signal, progress, shadow } = options;
   const { plan, live, rows } = await lookAndPlan(site, options.set);
   if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);
-  const due = plan.files.filter(({ file }) => !later.includes(file));
+  const planned = plan.files.filter(({ file }) => !later.includes(file));
   const set = { ...options.set, files: options.set.files.filter((file) => !later.includes(file)) };
-  const foresight =
-    shadow &&
-    (await foreseePlan({ site, set, session: session.settings, shadow, planned: due, rows, live, signal }));
-  const note = foresight && foresightNote(foresight);
-  if (note !== undefined) progress({ kind: 'note', text: note });
-  const steps = foresight?.kind === 'known' ? foresight.steps : undefined;
+  const request = shadow && { site, set, session: session.settings, shadow, planned, rows, live, signal };
+  const guarded = request && (await foreseeGuarded(request, topology));
+  const due = guarded?.planned ?? planned;
+  const steps = guarded && announce(guarded, progress);
   const expected = new Expectations(pendingSteps(due), steps);
   try {
     const work = await workplace(site, run, live);
@@ -148,6 +149,13 @@ async function applyPending(site: Site, run: Run): Promise<AppliedFile[]> {
   }
 }
 
+/** Tells what is worth knowing before the statements run. @returns what the shadow says of them */
+function announce({ foresight, notes }: GuardedPlan, progress: ReportProgress): ForeseenSteps | undefined {
+  for (const text of [foresightNote(foresight), ...notes])
+    if (text !== undefined) progress({ kind: 'note', text });
+  return foresight.kind === 'known' ? foresight.steps : undefined;
+}
+
 /** What the shadow has told is kept when it has come to its end. */
 async function tellUnfinished({ progress }: Workplace, steps: ForeseenSteps | undefined): Promise<void> {
   const reason = await steps?.finish();
@@ -156,7 +164,7 @@ async function tellUnfinished({ progress }: Workplace, steps: ForeseenSteps | un
 
 async function workplace(
   site: Site,
-  { options, beside, lease, isCluster }: Run,
+  { options, beside, lease, isCluster, topology }: Run,
   { notTransactional, objects }: LiveSchema,
 ): Promise<Workplace> {
   const { signal, progress, blockedMs = defaultBlockedMs } = options;
@@ -170,7 +178,7 @@ async function workplace(
     database: site.database,
     objects,
   });
-  return { ...site, beside, lease, progress, signal, blockedMs, large, ownCommits, replicas };
+  return { ...site, beside, lease, progress, signal, blockedMs, large, ownCommits, replicas, topology };
 }
 
 async function runFiles(

@@ -3,6 +3,7 @@
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../app/failure.ts';
 import { errorNumber } from '../database/server-error.ts';
+import { GALERA_REFUSAL } from '../database/tables/table-safety.ts';
 import { isDataChange } from './allowed-statement.ts';
 import { reasonOf } from './connect.ts';
 import type { RowKey } from './journal-row.ts';
@@ -16,6 +17,8 @@ const engineError = 1030;
 const noRoomInEngine = /^Got error (?:28|59) /;
 /** A rollback left changes in tables without transactions. */
 const incompleteRollback = 1196;
+/** "Galera replication not supported", which names neither the table nor the reason. */
+const refusedByGalera = 4165;
 
 /** Whether others were in the way, so that it can be tried again. */
 export function isBlocked(error: unknown): boolean {
@@ -26,6 +29,7 @@ export function isBlocked(error: unknown): boolean {
 export function explained(error: unknown): string {
   const reason = reasonOf(error);
   const number = errorNumber(error) ?? 0;
+  if (number === refusedByGalera) return `${reason} (${GALERA_REFUSAL})`;
   if (!noRoomErrors.has(number) && !(number === engineError && noRoomInEngine.test(reason))) return reason;
   return `${reason} (the server has no room to write: its disk is full, or the table has reached a limit. Make room, then run the migrations again)`;
 }

@@ -8,8 +8,10 @@ import type { MigrateRecordOptions } from './migrate-record.ts';
 import type { MigrateRepairOptions } from './migrate-repair.ts';
 import type { MigrateBaselineOptions, MigrateTakeOverOptions } from './migrate-take-over.ts';
 import type { MigrateRunOptions, MigrateStatusOptions, MigrateWaitOptions } from './migrate.ts';
+import type { TopologyOptions } from './topology-option.ts';
 
 const folder = '--folder <path>';
+const topology = '--topology <topology>';
 const anywhere = '[folder]';
 
 const ofDatabase =
@@ -106,7 +108,17 @@ function addLint(migrate: Command, add: AddVerb): void {
     .option(folder, ofDatabase)
     .option('--recording <file>', 'what the version that runs sends (default: recording.jsonl in the folder)')
     .option('--from <version>', 'without DATABASE_URL: the files up to this version count as applied')
-    .option('--github', 'print annotations for GitHub besides');
+    .option('--github', 'print annotations for GitHub besides')
+    .option(
+      topology,
+      "judge tables for replication or galera (default: the application's or the database's topology)",
+    );
+  add<TopologyOptions>(
+    'check-tables',
+    "list the tables that are unsafe on several servers, in DATABASE_URL or the application's database; exits 1 when the topology refuses one",
+    async (c, o) => (await import('./migrate-check-tables.ts')).migrateCheckTables(o, c),
+    migrate,
+  ).option(topology, "replication or galera (default: the database's topology)");
   add<MigrateRecordOptions & WithFolder>(
     `record ${anywhere}`,
     "record what the version that runs sends to its database, without anybody's data, for lint",

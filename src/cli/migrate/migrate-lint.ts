@@ -10,9 +10,10 @@ import { readMigrations } from '../../migration/source.ts';
 import { readIfThere } from '../../platform/json-file.ts';
 import { shadowSettings } from './migrate-database.ts';
 import { EXIT_FAILED, EXIT_UNTRIED, print, printJson } from '../output.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
+import type { VerbContext } from '../verb.ts';
+import { namedTopology, topologyOfFolder, type TopologyOptions } from './topology-option.ts';
 
-export interface MigrateLintOptions extends CommonOptions {
+export interface MigrateLintOptions extends TopologyOptions {
   /** The file of a recording. */
   readonly recording?: string;
   /** Without DATABASE_URL: the version up to which files count as applied. */
@@ -49,6 +50,7 @@ async function lint(folder: string, options: MigrateLintOptions, context: VerbCo
     set: await readMigrations(folder),
     shadow: shadowSettings(context),
     signal: context.interrupted,
+    topology: namedTopology(options) ?? (await topologyOfFolder(folder, options, context)),
     ...(recording === undefined ? {} : { recording }),
     ...beginning(options, context),
   });

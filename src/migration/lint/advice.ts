@@ -69,6 +69,8 @@ const byRule: Readonly<Record<Rule, string>> = {
     'go through the rows in chunks, by a file of its own marked "-- holdfast: backfill TABLE by KEY"',
   'stalls-cluster':
     'add a new column at the end, which is instant, and fill it by a backfill; or allow it at an hour when nobody writes',
+  'unsafe-engine': 'use ENGINE=InnoDB',
+  'no-primary-key': 'give the table a primary key',
   'changes-others': 'leave it to whom it belongs',
   'rebuilds-table':
     'add a new column at the end instead, which is instant; or allow it where the table is small',

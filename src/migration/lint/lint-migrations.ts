@@ -5,6 +5,7 @@
  */
 
 import { UserError } from '../../app/failure.ts';
+import type { SeveralServers } from '../../app/several-servers.ts';
 import { readSession } from '../connect.ts';
 import type { MigrationSet } from '../migration-set.ts';
 import type { ShadowSettings } from '../shadow/performed-rehearsal.ts';
@@ -34,6 +35,8 @@ export interface LintOptions {
   readonly url?: string;
   /** Without a live database: the version up to which files count as applied. */
   readonly from?: string;
+  /** For which tables are judged; by default that of the live database. */
+  readonly topology?: SeveralServers | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -120,7 +123,7 @@ function namedTimeZones(
 
 /** `unfilled`: tables that get no made-up rows. */
 function lintOnce(
-  { signal, shadow: where, recording }: LintOptions,
+  { signal, shadow: where, recording, topology }: LintOptions,
   situation: Situation,
   unfilled: ReadonlySet<string>,
 ): Promise<Linted> {
@@ -143,6 +146,7 @@ function lintOnce(
       session,
       signal,
       madeUp: filled,
+      topology: topology ?? situation.topology,
       stopsCluster: live.stopsCluster === true,
     };
     const linted = await lintSteps(place, pending, baseline);

@@ -1,6 +1,7 @@
 /** Connections to a shadow on which migrations are linted. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import type { SeveralServers } from '../../app/several-servers.ts';
 import { restoreSession, type SessionSettings } from '../connect.ts';
 import type { LockedRows } from '../locked-rows.ts';
 import type { Statement } from '../migration-set.ts';
@@ -22,6 +23,8 @@ export interface LintPlace extends Connections {
   readonly sizes?: TableSizes;
   /** A schema change stops all writes of a Galera cluster; see live-settings.ts. */
   readonly stopsCluster?: boolean;
+  /** Tables are judged for it; they are not for a single or an external server. */
+  readonly topology?: SeveralServers | undefined;
   /** Tables whose rows are made up. */
   readonly madeUp?: readonly string[];
   /** It is not known what is applied: a version may run before each file. */

@@ -8,6 +8,7 @@ import { readSchema } from '../fingerprint.ts';
 import type { MigrationFile } from '../migration-set.ts';
 import type { Step } from '../shadow/rehearsal.ts';
 import { chooseWholeTable } from '../shadow/whole-table.ts';
+import { newProblems, type ChangingStep } from '../tables/new-problems.ts';
 import type { Baseline } from './baseline.ts';
 import { BrokenObjects } from './broken-objects.ts';
 import { findingOf, type Finding } from './finding.ts';
@@ -28,6 +29,7 @@ export async function lintSteps(
   baseline: Baseline,
 ): Promise<LintedSteps> {
   const findings: Finding[] = [];
+  const changing: ChangingStep[] = [];
   let failure: LintedSteps['failure'];
   let file: MigrationFile | undefined;
   let known: Known = { schema: await readSchema(place.application, place.database), sizes: place.sizes };
@@ -48,14 +50,30 @@ export async function lintSteps(
     }
     if (done.error) continue;
     known = done;
+    changing.push({ step, changes: done.changed });
     if (done.changed.length > 0) await objects.after(step, done.schema);
     findings.push(...(await running.after(step, done)));
   }
-  const all = [...findings, ...objects.findings(), ...running.findings(known.schema)];
+  const all = [
+    ...findings,
+    ...objects.findings(),
+    ...running.findings(known.schema),
+    ...unsafeTables(place, changing),
+  ];
   return {
     findings: all.toSorted((a, b) => order(steps, a) - order(steps, b)),
     ...(failure ? { failure } : {}),
   };
+}
+
+/** Those that the statements leave behind, each at the statement that made it unsafe. A contract file is no excuse. */
+function unsafeTables({ topology }: LintPlace, steps: readonly ChangingStep[]): Finding[] {
+  if (topology === undefined) return [];
+  return newProblems(steps, topology)
+    .filter(({ remains }) => remains)
+    .map(({ step, rule, isRefused, message, fix }) =>
+      findingOf(step, { rule, severity: isRefused ? 'error' : 'warning', message, rewrite: fix }),
+    );
 }
 
 /** To fail, here where it is tried. */

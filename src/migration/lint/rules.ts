@@ -20,6 +20,8 @@ export const rules = {
     'the application can not write to the rows that the statement reads or changes until it is done',
   'stalls-cluster': 'no node of the cluster takes a write meanwhile',
   'rebuilds-table': 'the table is rebuilt, which takes time, disk and replication',
+  'unsafe-engine': 'several servers do not keep the rows of a table of this engine alike',
+  'no-primary-key': 'other servers may scan the table for each changed row',
   'changes-others': "a baseline has said that this is not the application's",
 } as const;
 

@@ -2,6 +2,7 @@
 
 import type { Connection } from 'mysql2/promise';
 import { UserError } from '../../app/failure.ts';
+import type { SeveralServers } from '../../app/several-servers.ts';
 import { readSession, type SessionSettings } from '../connect.ts';
 import type { Schema } from '../fingerprint.ts';
 import { Journal } from '../journal.ts';
@@ -14,6 +15,7 @@ import { readLiveSettings, type LiveSettings } from '../shadow/live-settings.ts'
 import type { Step } from '../shadow/rehearsal.ts';
 import { dumpSchema, type DumpedObject } from '../shadow/schema-dump.ts';
 import { readTableSizes, smallBytes, type TableSizes } from '../table-sizes.ts';
+import { readOwnTopology } from '../tables/own-topology.ts';
 import { readGrants } from '../unseen.ts';
 import { standaloneSettings } from './standalone-settings.ts';
 
@@ -24,6 +26,8 @@ export interface Situation {
   /** It is not known what is applied: a version may run before each file. */
   readonly isAnyApplied?: boolean;
   readonly sizes?: TableSizes;
+  /** Of the live database, where Holdfast runs it with several servers. */
+  readonly topology?: SeveralServers | undefined;
   /** What pending statements lock, as far as the live server can tell. */
   readonly locked?: ReadonlyMap<Statement, LockedRows | undefined>;
   readonly session?: SessionSettings;
@@ -79,6 +83,7 @@ export async function fromDatabase(
     applied: appliedSteps(set, plan.files),
     pending,
     sizes,
+    topology: await readOwnTopology(connection),
     locked: await foretellLocked(connection, pending, sizes),
     session: await readSession(connection),
     schema: {

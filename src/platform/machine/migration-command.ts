@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UserError } from '../../app/failure.ts';
 import type { App } from '../../app/model.ts';
+import { GALERA_REFUSAL } from '../../database/tables/table-safety.ts';
 import { amongMigrators } from '../../migration/among-migrators.ts';
 import type { ReportProgress } from '../../migration/progress.ts';
 import { databaseParts } from './database-variables.ts';
@@ -79,7 +80,8 @@ export async function runMigrationCommand(
   await table.forget(MIGRATIONS);
   if (text === 'exit code 0') return;
   const said = (await lastText(output, Math.min(SHOWN, (await sizeOf(output)) - before))).trim();
-  throw new UserError(`${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}\n${said}`);
+  const hint = said.includes('Galera replication not supported') ? `\n${GALERA_REFUSAL}` : '';
+  throw new UserError(`${command.run}: ${text ?? 'ended'}; see: holdfast logs ${MIGRATIONS}\n${said}${hint}`);
 }
 
 export async function endMigrationCommand(table: ProcessTable): Promise<void> {

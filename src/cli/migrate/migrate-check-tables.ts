@@ -1,0 +1,40 @@
+/** `migrate check-tables`: which tables of a live database are unsafe on several servers. */
+import type { RowDataPacket } from 'mysql2/promise';
+import { UserError } from '../../app/failure.ts';
+import { migratorUser } from '../../database/accounts.ts';
+import { tablesIn, tablesQuery } from '../../database/tables/read-tables.ts';
+import { describeProblem, tableProblems } from '../../database/tables/table-safety.ts';
+import { readOwnTopology } from '../../migration/tables/own-topology.ts';
+import { withTarget } from '../../migration/with-target.ts';
+import { loadApp } from '../../app/load.ts';
+import { databaseOf, namesDatabase } from '../application-database.ts';
+import { EXIT_FAILED, print, printJson } from '../output.ts';
+import type { VerbContext } from '../verb.ts';
+import { databaseUrl } from './migrate-database.ts';
+import { namedTopology, type TopologyOptions } from './topology-option.ts';
+
+/** Prints each problem with its fix. @returns 0, or 1 when the topology refuses one of the tables */
+export async function migrateCheckTables(options: TopologyOptions, context: VerbContext): Promise<number> {
+  const named = namedTopology(options);
+  const target = { url: await urlOf(options, context), signal: context.interrupted };
+  const { topology, problems } = await withTarget(target, async ({ connection, database }) => {
+    const topology = named ?? (await readOwnTopology(connection));
+    if (topology === undefined)
+      throw new UserError('name the topology to check the tables for: --topology replication or galera');
+    const [rows] = await connection.query<RowDataPacket[]>(tablesQuery(database));
+    return { topology, problems: tablesIn(rows).flatMap((table) => tableProblems(table, topology)) };
+  });
+  if (options.json === true) printJson(context, { topology, problems });
+  else if (problems.length === 0) print(context, `all tables are safe on ${topology}`);
+  // Errors come last, because Kubernetes keeps the end of a container's output.
+  else
+    for (const problem of problems.toSorted((a, b) => Number(a.isRefused) - Number(b.isRefused)))
+      print(context, `${problem.isRefused ? 'error' : 'warning'}: ${describeProblem(problem)}`);
+  return problems.some(({ isRefused }) => isRefused) ? EXIT_FAILED : 0;
+}
+
+async function urlOf(options: TopologyOptions, context: VerbContext): Promise<string> {
+  if (namesDatabase(options, context)) return databaseUrl(context);
+  const { app, folder } = await loadApp(options.app, context.cwd);
+  return (await databaseOf(app, folder, { user: migratorUser, shell: context.env })).url;
+}

@@ -1,0 +1,29 @@
+/** For which topology a command of `migrate` judges tables. */
+import { resolve } from 'node:path';
+import { UserError } from '../../app/failure.ts';
+import { loadApp } from '../../app/load.ts';
+import { hasSeveralServers, type SeveralServers } from '../../app/several-servers.ts';
+import type { CommonOptions, VerbContext } from '../verb.ts';
+
+export interface TopologyOptions extends CommonOptions {
+  /** `replication` or `galera`. */
+  readonly topology?: string;
+}
+
+/** @throws UserError for any other word */
+export function namedTopology({ topology }: TopologyOptions): SeveralServers | undefined {
+  if (topology === undefined || topology === 'replication' || topology === 'galera') return topology;
+  throw new UserError(`--topology is replication or galera, not "${topology}"`);
+}
+
+/** That of the application at hand, if the folder holds its migrations. A folder needs no application, or a valid one. */
+export async function topologyOfFolder(
+  migrations: string,
+  options: CommonOptions,
+  { cwd }: VerbContext,
+): Promise<SeveralServers | undefined> {
+  const loaded = await loadApp(options.app, cwd).catch(() => undefined);
+  if (loaded?.app.migrations === undefined || !hasSeveralServers(loaded.app.database)) return undefined;
+  const isOwn = resolve(loaded.folder, loaded.app.migrations.path) === resolve(cwd, migrations);
+  return isOwn ? loaded.app.database.topology : undefined;
+}

@@ -1,0 +1,21 @@
+/** Replaces the storage engine that a statement names. Pure. */
+
+import { createHash } from 'node:crypto';
+import { tokenAt } from '../lexer.ts';
+import type { Statement } from '../migration-set.ts';
+
+const ENGINE_OPTION = /(ENGINE\s*=?\s*)(?:MyISAM|Aria|MEMORY|HEAP|CSV|ARCHIVE)\b/iy;
+
+/** Its hash stays, so the journal knows it as the statement of the file. Strings, names and comments stay as they are. */
+export function asInnodb(statement: Statement): Statement {
+  const text = statement.sql;
+  let sql = '';
+  for (let position = 0; position < text.length;) {
+    ENGINE_OPTION.lastIndex = position;
+    const [option, start] = ENGINE_OPTION.exec(text) ?? [];
+    const end = option === undefined ? tokenAt(text, position).end : position + option.length;
+    sql += option === undefined ? text.slice(position, end) : `${start}InnoDB`;
+    position = end;
+  }
+  return { ...statement, sql, replacedHash: createHash('sha256').update(sql).digest('hex') };
+}

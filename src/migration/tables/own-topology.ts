@@ -1,0 +1,15 @@
+/** Whether a server is one of several that Holdfast runs, by the options that Holdfast starts those with. */
+
+import type { Connection, RowDataPacket } from 'mysql2/promise';
+import type { SeveralServers } from '../../app/several-servers.ts';
+
+/** Undefined for a single server, and for a cluster that somebody else has set up. Every account may ask. */
+export async function readOwnTopology(connection: Connection): Promise<SeveralServers | undefined> {
+  const [rows] = await connection.query<RowDataPacket[]>(
+    "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('init_file', 'report_host', 'wsrep_on')",
+  );
+  const values = new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'] ?? '')]));
+  if (values.get('init_file')?.endsWith('/accounts.sql') !== true) return undefined;
+  if (values.get('wsrep_on') === 'ON') return 'galera';
+  return values.get('report_host') ? 'replication' : undefined;
+}

@@ -1,0 +1,79 @@
+/**
+ * Keeps a run of migrations from leaving an unsafe table on a database with several servers. What counts is the schema after
+ * the last pending statement, so a history may create such a table and fix it later, and applied files are never judged.
+ */
+
+import type { SeveralServers } from '../../app/several-servers.ts';
+import { describeProblem } from '../../database/tables/table-safety.ts';
+import { foreseePlan, pendingSteps, type ForesightRequest } from '../look.ts';
+import { MigrationRefused } from '../migration-failure.ts';
+import type { MigrationFile, Statement } from '../migration-set.ts';
+import type { PlannedFile } from '../plan.ts';
+import type { Foresight } from '../shadow/foresight.ts';
+import { asInnodb } from './as-innodb.ts';
+import { newProblems, type ChangingStep, type NewProblem } from './new-problems.ts';
+
+export interface GuardedPlan {
+  /** What is to be run in place of the request's. */
+  readonly planned: readonly PlannedFile[];
+  readonly foresight: Foresight;
+  /** Sentences for whoever runs it. */
+  readonly notes: readonly string[];
+}
+
+/** As `foreseePlan`. @throws MigrationRefused, before anything has run, for each table that the topology refuses */
+export async function foreseeGuarded(
+  request: ForesightRequest,
+  topology: SeveralServers | undefined,
+): Promise<GuardedPlan> {
+  const { planned, set } = request;
+  const foresight = await foreseePlan(request);
+  if (topology === undefined || foresight.kind === 'unknown') return { planned, foresight, notes: [] };
+  const steps: ChangingStep[] = [];
+  for (const [index, step] of pendingSteps(planned).entries())
+    steps.push({ step, changes: (await foresight.steps.at(index))?.changes ?? [] });
+  const problems = newProblems(steps, topology);
+  const remaining = problems.filter(({ remains }) => remains);
+  const refused = remaining.filter((problem) => problem.isRefused && !isAllowed(problem));
+  if (refused.length > 0) {
+    await foresight.steps.finish();
+    throw new MigrationRefused(refused.map((problem) => `${placeOf(problem)}: ${describeProblem(problem)}`));
+  }
+  const notes = remaining.map((problem) => `${placeOf(problem)}: warning: ${describeProblem(problem)}`);
+  // Galera refuses to create such a table, and would not replicate the rows that it gets until it is converted.
+  const early = problems.filter(
+    ({ rule, remains }) => topology === 'galera' && rule === 'unsafe-engine' && !remains,
+  );
+  if (early.length === 0) return { planned, foresight, notes };
+  await foresight.steps.finish();
+  const rewrite = rewriting(new Set(early.map(({ step }) => step.statement)));
+  const rewritten = planned.map((one) => ({ ...one, file: rewrite(one.file) }));
+  const files = set.files.map(
+    (file) => rewritten.find((one) => one.file.version === file.version)?.file ?? file,
+  );
+  return {
+    planned: rewritten,
+    foresight: await foreseePlan({ ...request, set: { ...set, files }, planned: rewritten }),
+    notes: [...notes, ...early.map(earlyNote)],
+  };
+}
+
+function rewriting(statements: ReadonlySet<Statement>): (file: MigrationFile) => MigrationFile {
+  return (file) => ({
+    ...file,
+    statements: file.statements.map((one) => (statements.has(one) ? asInnodb(one) : one)),
+  });
+}
+
+function isAllowed({ step, rule }: NewProblem): boolean {
+  return step.statement.allowances.some((allowance) => allowance.rule === rule);
+}
+
+function placeOf({ step: { file, statement } }: NewProblem): string {
+  return `${file.file}:${statement.line}`;
+}
+
+function earlyNote(problem: NewProblem): string {
+  const { table, engine } = problem;
+  return `${placeOf(problem)}: ${table} gets InnoDB in place of ${engine}, which Galera refuses; a later statement converts or drops it anyway`;
+}

@@ -1,0 +1,129 @@
+/** Migrations, lint and the check before a topology change find unsafe tables, however a statement makes them. */
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { after, before, test } from 'node:test';
+import type { RowDataPacket } from 'mysql2/promise';
+import { tablesIn, tablesQuery } from '../../src/database/tables/read-tables.ts';
+import { storedTables } from '../../src/database/tables/stored-tables.ts';
+import { definedTable } from '../../src/database/tables/table-safety.ts';
+import { readSchema } from '../../src/migration/fingerprint.ts';
+import { lintMigrations } from '../../src/migration/lint/lint-migrations.ts';
+import { describeProgress } from '../../src/migration/progress.ts';
+import { startVerb } from '../database/verb.ts';
+import { startMariadb, type TestServer } from '../support/mariadb.ts';
+import { lintFolder } from './lint-folder.ts';
+import { setOf, withDatabase } from './support.ts';
+
+let server: TestServer;
+let shadow: { temporary: string; searchPath: string };
+const signal = new AbortController().signal;
+before(async () => {
+  // By this option the migrator takes the server for a member with replication.
+  server = await startMariadb(undefined, ['--report-host=member']);
+  shadow = { temporary: await lintFolder(), searchPath: process.env['PATH'] ?? '' };
+});
+after(async () => {
+  await server.close();
+  await rm(shadow.temporary, { recursive: true, force: true });
+});
+
+test('lint names each table that pending files leave unsafe, at the statement that made it so', async () => {
+  const set = setOf({
+    'V1__applied.sql': `CREATE TABLE old (id INT PRIMARY KEY) ENGINE=MyISAM;
+CREATE TABLE good (id INT PRIMARY KEY);
+CREATE TABLE keyed (id INT PRIMARY KEY);`,
+    'V2__pending.sql': `CREATE TABLE alike LIKE old;
+ALTER TABLE good ENGINE=Aria;
+ALTER TABLE keyed DROP PRIMARY KEY;
+CREATE TABLE selected AS SELECT id FROM old;
+ALTER TABLE old ADD n INT, RENAME TO older;
+CREATE TABLE early (id INT) ENGINE=MEMORY;
+CREATE TEMPORARY TABLE scratch (id INT) ENGINE=MEMORY;
+CREATE TABLE moved (id INT PRIMARY KEY) ENGINE=MEMORY;
+RENAME TABLE moved TO arrived;
+ALTER TABLE early ENGINE=InnoDB, ADD PRIMARY KEY (id);`,
+  });
+  const found = async (topology?: 'replication' | 'galera'): Promise<string[]> =>
+    (await lintMigrations({ set, shadow, from: '1', signal, topology })).findings
+      .filter(({ rule }) => rule === 'unsafe-engine' || rule === 'no-primary-key')
+      .map(({ line, severity, rewrite }) => `${line} ${severity} ${rewrite.replace(/ \(.*/, '')}`);
+  const expected = (keyless: string): string[] => [
+    '1 error ALTER TABLE `alike` ENGINE=InnoDB',
+    '2 error ALTER TABLE `good` ENGINE=InnoDB',
+    `3 ${keyless} ALTER TABLE \`keyed\` ADD PRIMARY KEY`,
+    `4 ${keyless} ALTER TABLE \`selected\` ADD PRIMARY KEY`,
+    '8 error ALTER TABLE `arrived` ENGINE=InnoDB',
+  ];
+  assert.deepEqual(await found('galera'), expected('error'));
+  assert.deepEqual(await found('replication'), expected('warning'));
+  assert.deepEqual(await found(), []);
+});
+
+test('a run is refused before its first statement, unless a later file fixes the table', async () => {
+  await withDatabase(server, async ({ run, rows }) => {
+    const first = {
+      'V1__tables.sql': `CREATE TABLE visits (n INT);
+CREATE TABLE hits (id INT AUTO_INCREMENT PRIMARY KEY, twice INT INVISIBLE DEFAULT 7) ENGINE=MEMORY;
+INSERT INTO hits (id, twice) VALUES (5, 10);`,
+    };
+    await assert.rejects(
+      run(setOf(first), { shadow }),
+      /V1__tables.sql:2: .*ALTER TABLE `hits` ENGINE=InnoDB/,
+    );
+    assert.deepEqual(await rows("SHOW TABLES LIKE 'visits'"), []);
+
+    const said: string[] = [];
+    const fixed = setOf({ ...first, 'V5__fix.sql': 'ALTER TABLE hits ENGINE=InnoDB;' });
+    await run(fixed, { shadow, progress: (event) => said.push(describeProgress(event)) });
+    assert.match(said.join('\n'), /V1__tables.sql:1: warning: table `visits` has no primary key/);
+    assert.deepEqual(await rows('SELECT id, twice FROM hits'), [[5, 10]]);
+  });
+});
+
+test('a table that a file has allowed holds no later migration back', async () => {
+  await withDatabase(server, async ({ run }) => {
+    const first = {
+      'V1__old.sql':
+        '-- holdfast: allow unsafe-engine a cache\nCREATE TABLE old (id INT PRIMARY KEY) ENGINE=MyISAM;',
+    };
+    await run(setOf(first), { shadow });
+    const { applied } = await run(setOf({ ...first, 'V2__more.sql': 'ALTER TABLE old ADD n INT;' }), {
+      shadow,
+    });
+    assert.equal(applied.length, 1);
+  });
+});
+
+test('the server, its data folder and the definitions tell the same of each table', async () => {
+  await withDatabase(server, async ({ admin, url }) => {
+    const tables = {
+      a_primary: ['(id INT PRIMARY KEY)', 'InnoDB', true],
+      b_unique: ['(a INT NOT NULL, `b, c` INT NOT NULL, UNIQUE (a, `b, c` DESC))', 'InnoDB', true],
+      c_nullable: ["(a INT COMMENT 'is NOT NULL', UNIQUE (a))", 'InnoDB', false],
+      d_prefix: ['(a VARCHAR(90) NOT NULL, UNIQUE (a(5)))', 'InnoDB', false],
+      e_hashed: ['(a TEXT NOT NULL, UNIQUE (a))', 'InnoDB', false],
+      f_versioned: ['(id INT) WITH SYSTEM VERSIONING', 'InnoDB', false],
+      g_parts: ['(id INT PRIMARY KEY) ENGINE=MyISAM PARTITION BY HASH (id) PARTITIONS 2', 'MyISAM', true],
+      'h-bücher': ['(id INT PRIMARY KEY) ENGINE=MEMORY', 'MEMORY', true],
+      i_csv: ['(id INT NOT NULL) ENGINE=CSV', 'CSV', false],
+      j_aria: ['(id UUID PRIMARY KEY) ENGINE=Aria', 'Aria', true],
+    } as const;
+    for (const [name, [sql]] of Object.entries(tables)) await admin.query(`CREATE TABLE \`${name}\` ${sql}`);
+    await admin.query('CREATE VIEW seen AS SELECT 1 AS n');
+    await admin.query('CREATE SEQUENCE numbers');
+    const expected = Object.entries(tables).map(([name, [, engine, hasKey]]) => ({ name, engine, hasKey }));
+
+    assert.deepEqual(tablesIn((await admin.query<RowDataPacket[]>(tablesQuery('app')))[0]), expected);
+    const place = { ...shadow, scratch: shadow.temporary };
+    assert.deepEqual(await storedTables(server.configuration.paths.data, 'app', place), expected);
+    const schema = await readSchema(admin, 'app');
+    assert.deepEqual(
+      expected.map(({ name }) => definedTable(name, schema.get(`table ${name}`) ?? '')),
+      expected,
+    );
+
+    const check = startVerb(['migrate', 'check-tables', '--topology', 'galera'], { DATABASE_URL: url });
+    assert.equal((await check.ended).code, 1);
+    assert.match(check.output(), /error: table `j_aria` .* ALTER TABLE `j_aria` ENGINE=InnoDB/);
+  });
+});
