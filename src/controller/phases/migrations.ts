@@ -1,3 +1,4 @@
+import { hasSeveralServers } from '../../app/several-servers.ts';
 import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import type { InstanceState } from '../../platform/observation.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
@@ -15,7 +16,13 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
     return applySet(set, input);
   const contract = hasBegunContract(desired) ? waitsForContract(input) : undefined;
   if (contract !== undefined) return wait(contract);
-  return { steps: desired.inForce === desired.wanted ? [] : [{ kind: 'admit' }], waiting: [] };
+  const isDue = desired.inForce !== desired.wanted && !isTopologyHeld(input);
+  return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };
+}
+
+/** Services must not get the addresses of several servers while the check of the tables holds those servers back. */
+function isTopologyHeld({ desired, observed }: PhaseInput): boolean {
+  return observed.database.trial !== undefined && hasSeveralServers(desired.wanted.app.database);
 }
 
 function applySet(set: string, input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {

@@ -28,6 +28,7 @@ import { prepareLedger, type PreparedLedger } from './prepared-ledger.ts';
 import type { ProcessTable } from './process-table.ts';
 import type { StateFolder } from './state-folder.ts';
 import { takenPort } from './taken-port.ts';
+import { requireSafeTables } from './topology-tables.ts';
 
 export interface MachinePrepared extends Prepared {
   readonly database: PreparedDatabase;
@@ -66,6 +67,7 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
   requireProgram('haproxy', around.shell['PATH'] ?? '');
   const routerPorts = await prepareRouterPorts(preparation);
   const { database, urls, readUrls = {}, migratorUrl, replicas = [] } = await prepareDatabase(preparation);
+  if (preparation.standing === undefined) await requireSafeTables(app, around);
   const ledger = await prepareLedger(preparation, migratorUrl);
   const own = await resolveEnvironments(app, around);
   const base = baseEnvironment(around);

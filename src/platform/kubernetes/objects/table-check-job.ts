@@ -1,0 +1,43 @@
+/** The Job that checks the tables of a running database before its servers restart for another topology. Pure. */
+import type { App } from '../../../app/model.ts';
+import type { SeveralServers } from '../../../app/several-servers.ts';
+import { TRIAL } from './database-trial.ts';
+import { jobSpec } from './job-spec.ts';
+import { digest, manifest, type About, type Manifest } from './manifest.ts';
+import { labelsOf, namesOf } from './names.ts';
+import { HOLDFAST_USER, OWN_SECURITY, ownResources, POD_SECURITY } from './pod-parts.ts';
+import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
+
+export interface TableCheck {
+  readonly app: App;
+  readonly topology: SeveralServers;
+  /** Those of the desired servers. */
+  readonly image: string;
+  readonly imagePullPolicy: string | undefined;
+}
+
+/** Kubernetes removes a finished Job after this time and the controller creates it again, so a fix is noticed by itself. */
+const REPEAT_AFTER_SECONDS = 60;
+const RESOURCES = ownResources(50, 64 * 1024 ** 2, 256 * 1024 ** 2);
+
+export function tableCheckJob(check: TableCheck, about: Omit<About, 'labels'>): Manifest {
+  const { app, topology, image, imagePullPolicy } = check;
+  const labels = labelsOf(app.name, TRIAL);
+  const container = {
+    name: 'check-tables',
+    image,
+    imagePullPolicy,
+    args: ['migrate', 'check-tables', '--topology', topology],
+    env: [databaseUrl(app, MIGRATOR_KEY)],
+    resources: RESOURCES,
+    securityContext: OWN_SECURITY,
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+  };
+  const pod = { securityContext: { ...POD_SECURITY, fsGroup: HOLDFAST_USER }, containers: [container] };
+  return manifest(
+    'batch/v1 Job',
+    namesOf(app.name).trial(digest([topology, image])),
+    { ...about, labels },
+    { spec: { ...jobSpec({ app, labels, tries: 0, pod }), ttlSecondsAfterFinished: REPEAT_AFTER_SECONDS } },
+  );
+}

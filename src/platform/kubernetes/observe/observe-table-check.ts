@@ -1,0 +1,58 @@
+/** Whether a topology change has to wait for the check of the tables, and what the check has found. Pure. */
+import { defined } from '../../../app/defined.ts';
+import { hasSeveralServers } from '../../../app/several-servers.ts';
+import type { App } from '../../../app/model.ts';
+import { valueAt } from '../../../app/raw-value.ts';
+import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
+import type { DatabaseTrial } from '../../observation.ts';
+import type { KubeObject } from '../api/kube-object.ts';
+import type { About, Manifest } from '../objects/manifest.ts';
+import { tableCheckJob } from '../objects/table-check-job.ts';
+import { holds, type Job, type Pod } from './kinds.ts';
+import { podProblem } from './pod-problem.ts';
+
+interface Container {
+  readonly image: string;
+  readonly imagePullPolicy?: string;
+  readonly env?: readonly { readonly name: string; readonly value?: string }[];
+}
+
+interface Servers {
+  /** The StatefulSet as it is desired, and as it is. */
+  readonly wanted: KubeObject;
+  readonly live: KubeObject;
+  readonly lease: Lease | undefined;
+}
+
+/** Undefined unless the servers are to change to a topology with several. Taking back a pending change needs no check. */
+export function neededTableCheck(
+  app: App,
+  { wanted, live, lease }: Servers,
+  about: Omit<About, 'labels'>,
+): Manifest | undefined {
+  const next = containerOf(wanted);
+  if (!hasSeveralServers(app.database) || next === undefined) return undefined;
+  const { topology } = app.database;
+  const { env = [] } = containerOf(live) ?? {};
+  const variables = new Map(env.map(({ name, value }) => [name, value]));
+  const present = [variables.get('HOLDFAST_TOPOLOGY'), lease && topologyOf(lease)];
+  if (variables.has('HOLDFAST_MEMBERS') && present.includes(topology)) return undefined;
+  return tableCheckJob({ app, topology, image: next.image, imagePullPolicy: next.imagePullPolicy }, about);
+}
+
+function containerOf(set: KubeObject): Container | undefined {
+  return (valueAt(set, 'spec', 'template', 'spec', 'containers') as readonly Container[] | undefined)?.[0];
+}
+
+/** Undefined once it has passed: unlike the replacement of a single server, the change does not wait for other applications. */
+export function observeTableCheck(job: Job, pods: readonly Pod[]): DatabaseTrial | undefined {
+  if (holds(job, 'Complete')) return undefined;
+  const problem = pods
+    .map(
+      (pod) =>
+        pod.status?.containerStatuses?.[0]?.state?.terminated?.message?.trim() ??
+        podProblem(pod, new Set())?.text,
+    )
+    .find(Boolean);
+  return { name: job.metadata.name, state: 'running', ...defined({ problem }) };
+}

@@ -1,0 +1,36 @@
+/** Refuses a change of the database's topology that its tables rule out, before any server restarts. */
+import { existsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { UserError } from '../../app/failure.ts';
+import type { App } from '../../app/model.ts';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { historyFile } from '../../database/replication/agent-server.ts';
+import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
+import { NO_LEASE, topologyOf } from '../../database/replication/lease.ts';
+import { serverPaths } from '../../database/single-server.ts';
+import { storedTables } from '../../database/tables/stored-tables.ts';
+import { changeRefusal } from '../../database/tables/table-safety.ts';
+import type { Surroundings } from './environment.ts';
+import { memberFolder } from './member-processes.ts';
+import { DATABASE } from './process-record.ts';
+import { leaseFolder } from './state-folder.ts';
+
+/** Data that has the desired topology already is never refused. @throws UserError with each table and its fix */
+export async function requireSafeTables({ database }: App, { state, shell }: Surroundings): Promise<void> {
+  if (!hasSeveralServers(database)) return;
+  const folder = leaseFolder(state);
+  const lease = existsSync(folder) ? await new FileLeaseStore(folder).read() : NO_LEASE;
+  // A member's data has a history, so it is not taken for a single server's when the lease is lost.
+  const present = topologyOf(lease) ?? (existsSync(historyFile(state.database)) ? undefined : 'single');
+  const { data } = serverPaths(memberFolder(state, lease.primary ?? DATABASE));
+  if (present === undefined || present === database.topology || !existsSync(data)) return;
+  const tables = await storedTables(data, database.name, {
+    searchPath: shell['PATH'] ?? '',
+    scratch: tmpdir(),
+  });
+  const refusal = changeRefusal(tables, database.topology);
+  if (refusal !== undefined)
+    throw new UserError(
+      `database.topology: ${refusal}\nKeep topology: ${present}, apply these statements in a migration, and then change it.`,
+    );
+}
