@@ -6,7 +6,7 @@
 
 /**
  * One line of SQL for a session that writes no binary log, best run before the server accepts clients. It does nothing
- * without a MEMORY table.
+ * without a MEMORY table, or on Galera, whose servers have no binary log.
  *
  * It opens each one, because the first session to do so after a start logs a TRUNCATE, which on a replica is an errant
  * transaction. And it lets the replica skip rows that are missing or duplicate, until the next restart. MariaDB has that
@@ -17,7 +17,7 @@ export const TOLERATE_MEMORY_TABLES = [
   // A table that is dropped meanwhile must not keep the server from starting.
   'DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END;',
   "FOR found IN (SELECT REPLACE(TABLE_SCHEMA, '`', '``') AS db, REPLACE(TABLE_NAME, '`', '``') AS name",
-  "FROM information_schema.TABLES WHERE ENGINE = 'MEMORY' AND TABLE_TYPE <> 'TEMPORARY'",
+  "FROM information_schema.TABLES WHERE @@log_bin AND ENGINE = 'MEMORY' AND TABLE_TYPE <> 'TEMPORARY'",
   "AND TABLE_SCHEMA NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')) DO",
   "SET GLOBAL slave_exec_mode = 'IDEMPOTENT';",
   "EXECUTE IMMEDIATE CONCAT('DO (SELECT 1 FROM `', found.db, '`.`', found.name, '` LIMIT 1)');",

@@ -13,16 +13,12 @@ import { changeRefusal } from '../../database/tables/table-safety.ts';
 import type { Surroundings } from './environment.ts';
 import { memberFolder } from './member-processes.ts';
 import { DATABASE } from './process-record.ts';
-import { leaseFolder } from './state-folder.ts';
+import { leaseFolder, type StateFolder } from './state-folder.ts';
 
 /** Data that has the desired topology already is never refused. @throws UserError with each table and its fix */
 export async function requireSafeTables({ database }: App, { state, shell }: Surroundings): Promise<void> {
   if (!hasSeveralServers(database)) return;
-  const folder = leaseFolder(state);
-  const lease = existsSync(folder) ? await new FileLeaseStore(folder).read() : NO_LEASE;
-  // A member's data has a history, so it is not taken for a single server's when the lease is lost.
-  const present = topologyOf(lease) ?? (existsSync(historyFile(state.database)) ? undefined : 'single');
-  const { data } = serverPaths(memberFolder(state, lease.primary ?? DATABASE));
+  const { present, data } = await presentData(state);
   if (present === undefined || present === database.topology || !existsSync(data)) return;
   const tables = await storedTables(data, database.name, {
     searchPath: shell['PATH'] ?? '',
@@ -33,4 +29,13 @@ export async function requireSafeTables({ database }: App, { state, shell }: Sur
     throw new UserError(
       `database.topology: ${refusal}\nKeep topology: ${present}, apply these statements in a migration, and then change it.`,
     );
+}
+
+/** The topology that the data has now, unless that is unknown, and the data folder of the primary. */
+async function presentData(state: StateFolder): Promise<{ present: string | undefined; data: string }> {
+  const folder = leaseFolder(state);
+  const lease = existsSync(folder) ? await new FileLeaseStore(folder).read() : NO_LEASE;
+  // A member's data has a history, so it is not taken for a single server's when the lease is lost.
+  const present = topologyOf(lease) ?? (existsSync(historyFile(state.database)) ? undefined : 'single');
+  return { present, data: serverPaths(memberFolder(state, lease.primary ?? DATABASE)).data };
 }
