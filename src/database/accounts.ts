@@ -6,6 +6,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { TOLERATE_MEMORY_TABLES } from './tables/memory-tables.ts';
 
 /** A login with its password in clear text. */
 export interface Account {
@@ -151,6 +152,7 @@ const memberStatements = [
   'SET SESSION sql_log_bin = 0',
   'CREATE DATABASE IF NOT EXISTS holdfast_heartbeat',
   `CREATE TABLE IF NOT EXISTS ${HEARTBEAT_TABLE} (id BIGINT UNSIGNED AUTO_INCREMENT PRIMARY KEY) ENGINE = InnoDB`,
+  TOLERATE_MEMORY_TABLES,
 ];
 
 /** An account with what it may do. */

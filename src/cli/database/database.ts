@@ -17,7 +17,7 @@ import { DATABASE_PROXY, isDatabaseServer } from '../../platform/machine/process
 import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
 import { survivors } from '../../platform/machine/survivors.ts';
 import type { UrlOptions } from './database-options.ts';
-import { progressOf } from './member-words.ts';
+import { progressOf, unreplicatedRows } from './member-words.ts';
 import { EXIT_FAILED, print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 import { controlOf, notRunning, placeOf, requireRunning } from '../verb-context.ts';
@@ -36,6 +36,11 @@ export async function databaseStatus(options: CommonOptions, context: VerbContex
 
 /** The members' own reports are newer than the lease, which names a standby that has stopped until the primary replaces it. */
 function outlookOf({ topology, members = [] }: Status['database'], lease: Lease | undefined): Outlook {
+  if (unreplicatedRows(members).length > 0)
+    return {
+      sentence: 'A failover would lose the rows of tables that are not replicated: see the warnings.',
+      isSafe: false,
+    };
   const standby = members.find(({ id }) => id === lease?.standby?.id);
   const isDown = lease !== undefined && standby !== undefined && standby.state !== 'ready';
   return outlook(topology, isDown ? { ...lease, standby: null } : lease, standby?.behind);

@@ -3,10 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationError, UserError } from '../../app/failure.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { LeaseStore } from '../../database/replication/lease-store.ts';
+import type { DatabaseMember } from '../../platform/observation.ts';
 import { print, printJson } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
 import type { SwitchoverOptions } from './database-options.ts';
 import { statusOf, storeOf } from './database.ts';
+import { unreplicatedRows } from './member-words.ts';
 
 /** How long a switchover may take, with long writes and a replica that has to catch up before; ms. */
 const SWITCHOVER_TIMEOUT = 60_000;
@@ -16,7 +18,11 @@ export async function switchover(options: SwitchoverOptions, context: VerbContex
   const store = await storeOf(options, context);
   const before = await store.read(context.interrupted);
   const to = targetOf(options, before);
-  await requireMember(to, options, context);
+  // The agents switch over without the controller, so a status that cannot be read is no obstacle.
+  const { members = [] } = await statusOf(options, context).catch(() => ({ members: undefined }));
+  requireMember(to, members);
+  const lost = isChoice(before) ? [] : unreplicatedRows(members);
+  if (lost.length > 0) throw new UserError(['a switchover would lose rows:', ...lost].join('\n  '));
   await request(store, { to, isChoice: isChoice(before) }, context.interrupted);
   const after = await followed(store, { to, epoch: before.epoch }, context);
   if (options.json === true) printJson(context, { primary: after.primary, epoch: after.epoch });
@@ -44,9 +50,7 @@ function targetOf({ to }: SwitchoverOptions, lease: Lease): string {
   return target;
 }
 
-async function requireMember(to: string, options: SwitchoverOptions, context: VerbContext): Promise<void> {
-  // A switchover also works while the controller is away, and then nobody lists the members.
-  const { members = [] } = await statusOf(options, context).catch(() => ({ members: undefined }));
+function requireMember(to: string, members: readonly DatabaseMember[]): void {
   const ids = members.map(({ id }) => id);
   if (ids.length > 0 && !ids.includes(to))
     throw new UserError(`--to is one of ${ids.join(', ')}, not "${to}"`);

@@ -107,6 +107,10 @@ export class AgentMember {
       ...upkeep,
       database: settings.database,
       isPrimary: () => this.takesWrites,
+      others: () =>
+        Promise.all(
+          this.#members.all.filter(({ id }) => id !== membership.self).map((one) => this.#members.ask(one)),
+        ),
     });
     this.#topology = membership.topology;
     this.#keeper = this.#newKeeper();

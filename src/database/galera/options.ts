@@ -113,7 +113,8 @@ wsrep-node-address = ${hostAndPort(host, groupPort)}
 wsrep-node-incoming-address = ${address}
 wsrep-slave-threads = 4
 wsrep-auto-increment-control = OFF
-wsrep-mode = BF_ABORT_MARIABACKUP
+# Refuses new tables whose rows Galera would not replicate. REPLICATE_MYISAM is no alternative: it loses prepared statements.
+wsrep-mode = BF_ABORT_MARIABACKUP,STRICT_REPLICATION
 wsrep-sst-method = ${TRANSFER_METHOD}
 wsrep-sst-receive-address = ${hostAndPort(host, transferPort)}
 ${begins ? 'wsrep-new-cluster\n' : ''}${position === undefined ? '' : `wsrep-start-position = ${positionText(position)}\n`}`;

@@ -9,6 +9,8 @@ import { databaseServers, namesOf } from '../objects/names.ts';
 import { chosenObject, stamped, type ClusterPrepared } from '../objects/prepared.ts';
 import { driftOf } from './drift.ts';
 import { holds, type Job, type Pod } from './kinds.ts';
+import { leaseOf } from './observe-members.ts';
+import { neededTableCheck, observeTableCheck } from './observe-table-check.ts';
 import { podProblem } from './pod-problem.ts';
 
 export interface TrialInput extends AppRef {
@@ -19,13 +21,12 @@ export interface TrialInput extends AppRef {
 
 /**
  * The Job; undefined when nothing has to be tried: a server that does not answer anyway is replaced at once, and of several the
- * first replica is the trial.
+ * first replica is the trial. A change to a topology with several servers is tried by a check of the tables.
  */
 export function trialJob(
   { view, namespace, name, wanted, inForce }: TrialInput,
   owner?: About['owner'],
 ): Manifest | undefined {
-  if (hasSeveralServers(wanted.app.database)) return undefined;
   const set = chosenObject(wanted, inForce, { kind: 'StatefulSet', name: namesOf(name).database });
   const live = view.get('StatefulSet', { namespace, name: namesOf(name).database });
   if (set === undefined || live === undefined) return undefined;
@@ -34,7 +35,10 @@ export function trialJob(
     return found !== undefined && holds(found, 'Ready');
   });
   if (!works) return undefined;
-  const job = databaseTrial(name, { wanted: set.manifest, live }, { namespace, ...defined({ owner }) });
+  const sets = { wanted: set.manifest, live, lease: leaseOf(view, { namespace, name }) };
+  const about = { namespace, ...defined({ owner }) };
+  if (hasSeveralServers(wanted.app.database)) return neededTableCheck(wanted.app, sets, about);
+  const job = databaseTrial(name, sets, about);
   // Asked last, since it takes longest.
   return job !== undefined && driftOf(stamped(set).manifest, live) !== undefined ? job : undefined;
 }
@@ -46,8 +50,9 @@ export function observeTrial(input: TrialInput, silent: ReadonlySet<string>): Da
   const { name } = wanted.metadata;
   const job = view.get<Job>('Job', { namespace, name });
   if (job === undefined) return { name, state: 'missing' };
-  if (holds(job, 'Complete')) return { name, state: 'passed' };
   const pods = view.of<Pod>('Pod', input).filter(({ metadata }) => metadata.labels?.['job-name'] === name);
+  if (hasSeveralServers(input.wanted.app.database)) return observeTableCheck(job, pods);
+  if (holds(job, 'Complete')) return { name, state: 'passed' };
   const problem = pods.map((pod) => podProblem(pod, silent)?.text).find((text) => text !== undefined);
   return { name, state: 'running', ...defined({ problem }) };
 }
