@@ -1,5 +1,6 @@
 /** Volumes and leases that come back empty, older, foreign or corrupt, with real servers under writes. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -124,6 +125,22 @@ for (const [topology, differences] of TOPOLOGIES) {
       );
       await blocked(database, /db-1: empty; db-2: \S+\d; db-3: \S+\d/);
       await database.want('db-2');
+      await assertKept(database, writers.writes);
+    }, differences),
+  );
+
+  soak(`${topology} re-clones a member whose volume is emptied while its server runs`, () =>
+    underWrites(async (database, writers) => {
+      for (const role of ['standby', 'primary'] as const) {
+        const id = (await rolesOf(database))[role];
+        await spoilVolume(database, id, 'empty');
+        await until(
+          () => `${id} has data again: ${database.told()}`,
+          () => existsSync(join(database.folder, id, 'data', 'ibdata1')),
+        );
+        await writers.goOn();
+      }
+      await writers[Symbol.asyncDispose]();
       await assertKept(database, writers.writes);
     }, differences),
   );

@@ -57,7 +57,7 @@ export async function prepareForeign(database: ReplicatedDatabase): Promise<void
   await replace(join(database.folder, 'foreign-lease'), join(other.folder, 'lease'));
 }
 
-/** The member must be down. */
+/** The member must be down, unless the volume is only emptied. */
 export async function spoilVolume(
   database: ReplicatedDatabase,
   id: string,
@@ -67,7 +67,7 @@ export async function spoilVolume(
   const data = join(folder, 'data');
   switch (fault) {
     case 'empty':
-      return rm(folder, { recursive: true });
+      return rm(folder, { recursive: true, maxRetries: 5 });
     case 'older':
       return replace(folder, `${folder}-older`);
     case 'foreign':

@@ -1,6 +1,6 @@
 /** A member's server as the child of its agent, with data of its own or copied from another member. */
 import { existsSync } from 'node:fs';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { OperationError } from '../../app/failure.ts';
@@ -28,6 +28,7 @@ const START_TIMEOUT = 600_000;
 const LEAST_ROOM = 1_048_576;
 const POLL = 20;
 const CONNECT_TIMEOUT = 2_000;
+const SWAP_POLL = 500;
 const CHECK_TIMEOUT = 60_000;
 const SHUTDOWN_TIMEOUT = 30_000;
 /** After so many failed starts in a row that nothing else explains, the data counts as corrupt. */
@@ -70,8 +71,10 @@ export class AgentServer implements MemberServer {
   readonly #parts: AgentServerParts;
   /** That which the server has. */
   #certificate: string | undefined;
-  /** What the files said when the server was started or they were last written; they cannot change under a running server. */
+  /** What the files said when the server was started or they were last written. */
   #stored: DataReport | undefined;
+  /** Which file the running server has opened as its system tablespace, and whether that was still in place at the last poll. */
+  #opened: { readonly file: string | undefined; readonly at: number; readonly isThere: boolean } | undefined;
   #failedStarts = 0;
   #damage: string | undefined;
   obstacle: string | undefined;
@@ -90,8 +93,27 @@ export class AgentServer implements MemberServer {
 
   async describe(): Promise<DataReport> {
     const stored = (this.isRunning ? this.#stored : undefined) ?? (await this.#read());
-    const damage = this.#damage ?? this.#parts.child.corruption;
+    const damage = this.#damage ?? this.#parts.child.corruption ?? (await this.#swapped());
     return stored.hasData ? { ...stored, damage } : stored;
+  }
+
+  /** A server goes on with the files that it has open when its volume is emptied or swapped, and loses them at its end. */
+  async #swapped(): Promise<string | undefined> {
+    if (!this.isRunning || this.#opened === undefined) return undefined;
+    if (performance.now() - this.#opened.at > SWAP_POLL) {
+      const { file } = this.#opened;
+      this.#opened = { file, at: performance.now(), isThere: (await this.#systemTablespace()) === file };
+    }
+    return this.#opened.isThere
+      ? undefined
+      : 'its data directory was removed or replaced while it was running';
+  }
+
+  async #systemTablespace(): Promise<string | undefined> {
+    const found = await stat(join(serverPaths(this.#parts.place.folder).data, 'ibdata1')).catch(
+      () => undefined,
+    );
+    return found && `${found.dev} ${found.ino}`;
   }
 
   /** The stamp counts before the history file, which lies beside the data directory and so may outlive it. */
@@ -159,7 +181,9 @@ export class AgentServer implements MemberServer {
     if (!wasReplica || !existsSync(join(serverPaths(folder).data, 'mariadbd.pid')))
       await rm(this.#boot, { force: true });
     onStart(start);
+    this.#opened = undefined;
     await supervisor.start();
+    this.#opened = { file: await this.#systemTablespace(), at: 0, isThere: true };
     this.#stored = await this.#read();
     await onStarted(child.pid ?? 0, start);
     await this.#untilAnswer();

@@ -2,7 +2,7 @@
 import { FORKED } from './branches.ts';
 import { sequenceOf, writerOf } from './gtid.ts';
 import type { Lease } from './lease.ts';
-import type { MemberAddress, MemberParts, Running } from './member-parts.ts';
+import type { MemberAddress, MemberParts, MemberState, Running } from './member-parts.ts';
 import { appliedPosition } from './member-server.ts';
 import { isUnshared } from './unshared.ts';
 
@@ -54,7 +54,7 @@ export class CloneDuty {
     const primary = others.find(({ id }) => id === lease.primary);
     if (lease.state !== 'active' || primary === undefined || this.problem !== undefined) return false;
     const told = await ask(primary);
-    if (told?.role !== 'primary') return false;
+    if (!isIntactPrimary(told)) return false;
     const { hasData, history } = await server.describe();
     this.#due = { failure: undefined, isRedundant: false };
     if (!hasData || history !== lease.history) return true;
@@ -138,4 +138,8 @@ export class CloneDuty {
     const epoch = keeper.lease?.epoch ?? 0;
     this.#last = failure === undefined ? undefined : { failure, epoch, at: clock() };
   }
+}
+
+function isIntactPrimary(state: MemberState | undefined): state is MemberState {
+  return state?.role === 'primary' && state.data?.damage === undefined;
 }

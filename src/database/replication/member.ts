@@ -92,12 +92,7 @@ export class Member implements Tending {
     const { node, server } = this.#parts;
     const running = server.isRunning ? this.#running : undefined;
     const stored = await server.describe();
-    const problem =
-      this.#problem ??
-      this.#election.problem ??
-      this.#clone.problem ??
-      this.#replica.divergence ??
-      this.#replica.problem;
+    const problem = this.#trouble ?? stored.damage;
     if (running === undefined) return { role: 'down', problem, node, data: this.#withoutServer(stored) };
     const { session, life } = running;
     const gtid = await appliedPosition(session).catch(() => undefined);
@@ -107,6 +102,11 @@ export class Member implements Tending {
     if (this.#isOpen) return { ...about, role: 'primary', data: { ...stored, position: gtid } };
     const { data, ...replicating } = await this.#replica.state(session, gtid);
     return { ...about, ...replicating, role: 'replica', data: { ...stored, ...data } };
+  }
+
+  get #trouble(): string | undefined {
+    const { divergence, problem } = this.#replica;
+    return this.#problem ?? this.#election.problem ?? this.#clone.problem ?? divergence ?? problem;
   }
 
   #withoutServer(stored: DataReport): DataReport {
@@ -155,7 +155,8 @@ export class Member implements Tending {
     const { keeper, self, server } = this.#parts;
     if (!this.#isPrimary) return this.#kill('it does not hold the lease any more');
     const { damage } = await server.describe();
-    if (damage !== undefined && lease.standby !== null) return this.#kill(`its data is corrupt (${damage})`);
+    if (damage !== undefined && (await this.#hasSuccessor(lease)))
+      return this.#kill(`its data is corrupt (${damage})`);
     // The request is fulfilled. If it stayed, it would move the primary back here after the next failover.
     if (lease.wanted === self.id) await keeper.change({ wanted: null }, lease);
     const isAsked = lease.wanted !== null && lease.wanted !== self.id && lease.blocked === null;
@@ -335,13 +336,17 @@ export class Member implements Tending {
       await keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
 
-  /** A primary that hangs is killed only when the standby is there to replace it. */
-  async #isToBeReplaced({ standby }: Lease): Promise<boolean> {
-    const { keeper, others, ask } = this.#parts;
-    const hangs = (): boolean => this.#isOpen && this.#stuckFor > keeper.stretch(TIMING.hang);
+  async #isToBeReplaced(lease: Lease): Promise<boolean> {
+    const hangs = (): boolean => this.#isOpen && this.#stuckFor > this.#parts.keeper.stretch(TIMING.hang);
+    return hangs() && (await this.#hasSuccessor(lease)) && hangs();
+  }
+
+  /** A primary is killed only when the standby is there to replace it. */
+  async #hasSuccessor({ standby }: Lease): Promise<boolean> {
+    const { others, ask } = this.#parts;
     const successor = others.find(({ id }) => id === standby?.id);
-    if (successor === undefined || !hangs()) return false;
-    return (await ask(successor))?.life === standby?.life && hangs();
+    const state = successor && (await ask(successor));
+    return state !== undefined && state.life === standby?.life && state.data?.damage === undefined;
   }
 
   #kill(why: string): void {

@@ -264,9 +264,7 @@ export class PrimaryDuty {
       .filter(({ id }) => connected.has(replica(id).user))
       .map(async (member) => ({ member, state: await ask(member) }));
     const candidates = (await Promise.all(asked)).flatMap(({ member, state }): Candidate[] =>
-      state?.receives === true && state.applies === true && state.follows === placeOf(self)
-        ? [{ member, state }]
-        : [],
+      isFit(state) && state.follows === placeOf(self) ? [{ member, state }] : [],
     );
     const wanted = this.#parts.keeper.lease?.wanted;
     const isBeside = ({ state }: Candidate): number =>
@@ -303,4 +301,9 @@ export class PrimaryDuty {
     const { admin, heartbeat } = this.#parts;
     return [admin.user, heartbeat.user, ...this.#accounts()];
   }
+}
+
+/** Whether a replica could be the standby. */
+function isFit(state: MemberState | undefined): state is MemberState {
+  return state?.receives === true && state.applies === true && state.data?.damage === undefined;
 }
