@@ -39,7 +39,7 @@ test('the state can be read back', async () => {
     state: 'ready',
     starts: 1,
     accounts: { names: ['holdfast'], digest: 'abc' },
-    volume: { size: 10, free: 5 },
+    volume: { size: 10, free: 5, used: 5 },
     version: '10.11.19',
   };
   assert.deepEqual(agentStateSchema.parse(JSON.parse((await ask('/state', state)).text)), state);
