@@ -6,6 +6,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease } from '../replication/lease.ts';
 import type { GaleraState, MemberState, Running, Tending } from '../replication/member-parts.ts';
+import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
 import { EntryDuty } from './entry-duty.ts';
 import { groupStatus, type GroupStatus } from './group-status.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
@@ -128,7 +129,7 @@ export class GaleraMember implements Tending {
   }
 
   async #tend(lease: Lease, running: Running): Promise<void> {
-    await this.#followTimeout(running);
+    await this.#followTimeout(lease, running);
     const status = await this.#look(lease, running);
     if (!status.isPart) await this.#writer.lose(lease);
     if (!status.isConnected) return this.#entry.findOthers(lease, running, status);
@@ -139,8 +140,11 @@ export class GaleraMember implements Tending {
   }
 
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
-  async #followTimeout({ session, life }: Running): Promise<void> {
-    const { timeout } = this.#parts.keeper;
+  async #followTimeout({ state }: Lease, { session, life }: Running): Promise<void> {
+    const { keeper, others, hasEnded } = this.#parts;
+    // The next writer waits for the eviction of the last one, which must be quick when that has provably stopped.
+    const isDead = state !== 'active' && (await Promise.all(others.map(hasEnded))).includes(true);
+    const timeout = isDead ? DEFAULT_TIMEOUT : keeper.timeout;
     if (this.#timeout === `${timeout} ${life}`) return;
     this.#timeout = `${timeout} ${life}`;
     await session.run(`SET GLOBAL wsrep_provider_options = '${evsTimeouts(timeout)}'`);
