@@ -38,6 +38,7 @@ function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
   return new GaleraMember({
     self: { id: 'a' },
     others: [],
+    hasEnded: done,
     order: ['a'],
     keeper: Object.defineProperty(keeper, 'lease', { get: lease }),
     server: {
@@ -87,6 +88,8 @@ test('a writer whose server hangs while another one takes over ends that server'
     isKilled = true;
     over.abort();
   };
-  await memberWith({ lease: () => lease, run, clock: () => now, kill }).run(over.signal);
+  await memberWith({ lease: () => lease, run, clock: () => now, kill }).run(
+    AbortSignal.any([over.signal, AbortSignal.timeout(30_000)]),
+  );
   assert.ok(isKilled);
 });
