@@ -46,7 +46,7 @@ const SHORTEST_FAILOVER_TIMEOUT = 1_000;
 /**
  * The timeouts of Galera's group membership for a failover timeout in ms, as a value for `SET GLOBAL wsrep_provider_options`. An
  * unresponsive server is evicted after half of that time, since all writes wait until then. The install timeout comes last, because
- * Galera refuses one that is longer than the inactive timeout in force.
+ * Galera refuses one that is longer than the current inactive timeout.
  */
 export function evsTimeouts(timeoutMs: number): string {
   const timeout = Math.max(timeoutMs, SHORTEST_FAILOVER_TIMEOUT);

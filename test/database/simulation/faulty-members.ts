@@ -18,28 +18,28 @@ const { change } = LeaseKeeper.prototype;
 /** Each with a run from which on it soon shows. */
 export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; readonly seed: number }>> = {
   'a member that does what it decided by an older lease': {
-    seed: 67,
+    seed: 100,
     makeFaulty: replacing(LeaseKeeper.prototype, 'change', {
       value: function (this: LeaseKeeper, ...[next, basis]: Parameters<typeof change>) {
         return change.call(this, next, this.lease ?? basis);
       },
     }),
   },
-  'a member that believes its volume after a restart': { seed: 1, makeFaulty: believeOwnVolume },
+  'a member that believes its volume after a restart': { seed: 15, makeFaulty: believeOwnVolume },
   'a primary that acknowledges alone': {
-    seed: 1,
+    seed: 3,
     makeFaulty: replacing(SimulatedMariadb.prototype, 'waitForReplica', {
       value: () => undefined,
     }),
   },
   'a primary that goes on when its right has ended': {
-    seed: 1,
+    seed: 5,
     makeFaulty: replacing(LeaseKeeper.prototype, 'validFor', {
       get: () => Infinity,
     }),
   },
   'a primary that becomes a replica while clients are led to it': {
-    seed: 1,
+    seed: 13,
     makeFaulty: replacing(LedProxies.prototype, 'withdrawn', {
       value: () => Promise.resolve(),
     }),
