@@ -111,3 +111,22 @@ test('the question lists every position and the command', () => {
   );
   assert.match(text, /a: empty; b: does not respond; c: 0-1-70, from another database.*switchover --to ID$/);
 });
+
+test('members that were left behind when a single server went on do not keep it from becoming several again', () => {
+  const reports = [{ hasData: true, position: null }, at(70, { epoch: 9 }), at(70, { epoch: 9 })];
+  assert.equal(winner(reports, NO_LEASE), 'new a');
+  const opening = {
+    ...NO_LEASE,
+    primary: 'a',
+    state: 'promoting',
+    epoch: 1,
+    alone: true,
+    history: 'next',
+  } as const;
+  assert.equal(winner(reports, opening), 'new a');
+  assert.equal(
+    winner(reports.with(0, at(80, { epoch: 9 })), opening),
+    'a',
+    'this lease is older than its primary',
+  );
+});

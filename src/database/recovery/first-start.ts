@@ -18,10 +18,17 @@ export function nextEpoch({ epoch }: Lease, members: readonly Reported[]): numbe
   return Math.max(epoch, ...members.map(({ data }) => data?.epoch ?? 0)) + 1;
 }
 
-/** Whether a member has worked under a later lease than this one, which must then have been rolled back. */
-export function isRolledBack({ history, epoch, position }: Lease, members: readonly Reported[]): boolean {
+/**
+ * Whether a member has worked under a later lease than this one, which must then have been rolled back. The epochs of another history
+ * say nothing, since members keep their old data while a single server runs. Only that of a primary that is about to open counts.
+ */
+export function isRolledBack(
+  { history, epoch, position, primary }: Lease,
+  members: readonly Reported[],
+): boolean {
+  const opener = position === null ? primary : null;
   return members.some(
-    ({ data }) => (data?.epoch ?? 0) > epoch && (position === null || data?.history === history),
+    ({ id, data }) => (data?.epoch ?? 0) > epoch && (id === opener || data?.history === history),
   );
 }
 
