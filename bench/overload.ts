@@ -31,7 +31,10 @@ export const overload: Bench = {
       progress(`${topology}: ${SECONDS} s of overload`);
       measurements.push(...(await measure(topology)));
     }
-    return measurements;
+    const peer = measurements.find(({ name }) => name === 'overload.single.writes')?.value;
+    return measurements.map((one) =>
+      peer !== undefined && one.name.endsWith('.writes') ? { ...one, peer } : one,
+    );
   },
 };
 
@@ -112,8 +115,7 @@ class Client {
       );
       await timedQuery(this.#connection, { sql, timeout: WRITE_TIMEOUT });
       return true;
-    } catch (error) {
-      if (process.env['DBG']) console.error(new Date().toISOString(), String(error));
+    } catch {
       this.close();
       return false;
     }
