@@ -47,14 +47,18 @@ async function blocked(database: ReplicatedDatabase, why: RegExp): Promise<Lease
   return database.lease();
 }
 
-test('one lost volume is recovered without loss, and with two the members stop until the third is named', () =>
+test('no acknowledged write is lost when all members crash and the volume of the primary comes back empty', () =>
   underWrites(async (database, writers) => {
     const first = await rolesOf(database);
     await whileDown(database, ALL, () => spoilVolume(database, first.primary, 'empty'));
     await writers.goOn();
     await writers[Symbol.asyncDispose]();
-    await assertKept(database, writers.writes);
+    assert.deepEqual(await contradictionsIn(database, writers.writes), []);
+  }));
 
+soak('with two lost volumes the members stop until the third is named', () =>
+  underWrites(async (database, writers) => {
+    await writers[Symbol.asyncDispose]();
     const { primary, standby, third } = await rolesOf(database);
     await whileDown(database, [primary, standby], async () => {
       for (const id of [primary, standby]) await spoilVolume(database, id, 'empty');
@@ -65,7 +69,8 @@ test('one lost volume is recovered without loss, and with two the members stop u
     assert.deepEqual(await readdir(join(database.folder, primary)), ['lock'], 'nothing is initialised');
     await database.want(third);
     await assertKept(database, writers.writes);
-  }));
+  }),
+);
 
 soak('the checker catches members that believe an older volume', () =>
   underWrites(

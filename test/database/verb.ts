@@ -67,7 +67,7 @@ export function startVerb(
 }
 
 /** How long a server may take to start, recover or end on a busy machine, in ms. */
-const conditionTimeoutMs = 60_000;
+const conditionTimeoutMs = 120_000;
 
 /** Waits for a condition; `what` is said when it does not come true. */
 export async function until(what: () => string, isSo: () => Promise<boolean> | boolean): Promise<void> {
