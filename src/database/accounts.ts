@@ -97,12 +97,9 @@ export const ownMachine: AccountHosts = ['127.0.0.1', 'localhost'];
 /** The Unix socket, and any address. */
 export const anywhere: AccountHosts = ['localhost', '%'];
 
-/**
- * Granted on the whole database, so the journal of migrations may be written too: MariaDB can't take one
- * table out of such a grant, and grants table by table would have to follow every migration. It is no way
- * to more rights: what the migrator runs comes from its files only.
- */
+/** Granted on the whole database. Where a ledger has its tables, table-rights.ts narrows the writes to the other tables. */
 const serviceRights = 'SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES';
+const serviceReads = 'SELECT, EXECUTE, CREATE TEMPORARY TABLES';
 
 /**
  * SQL, one statement a line. Accounts without a password that the installation made (anonymous ones, root
@@ -110,17 +107,41 @@ const serviceRights = 'SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY
  * Holdfast's own for other hosts than theirs.
  */
 export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = ownMachine): string {
-  const statements = [
+  return allAccounts(accounts, hosts, makeAccount)
+    .map((statement) => `${statement};\n`)
+    .join('');
+}
+
+/**
+ * Does the same on a running server whose accounts are not known. Services are connected to it, so their accounts keep the
+ * privileges to write that they have. `FOLLOW_TABLES` must come next, and sets those.
+ */
+export function adoptAccountsSql(accounts: DatabaseAccounts, hosts: AccountHosts): string[] {
+  return allAccounts(accounts, hosts, (grant) => {
+    if (!grant.user.startsWith(servicePrefix)) return makeAccount(grant);
+    return namesOf(grant).flatMap((name) => [
+      `CREATE USER IF NOT EXISTS ${name} ${identified(grant)}`,
+      `ALTER USER ${name} ${identified(grant)}`,
+      `GRANT ${serviceReads} ON ${grantedDatabase(accounts.database)} TO ${name}`,
+    ]);
+  });
+}
+
+function allAccounts(
+  accounts: DatabaseAccounts,
+  hosts: AccountHosts,
+  make: (grant: Grant) => string[],
+): string[] {
+  return [
     ...(accounts.members === undefined ? [] : memberStatements),
     `CREATE DATABASE IF NOT EXISTS ${quotedName(accounts.database)}`,
     ...dropUsers(unwanted(accounts, hosts)),
-    ...grants(accounts, hosts).flatMap(makeAccount),
+    ...grants(accounts, hosts).flatMap(make),
     // No other member may read from a server that has just started, until its agent has proven the data.
     ...(accounts.members?.replicas ?? []).map(
       ({ user }) => `ALTER USER ${accountNames(user, hosts).join(', ')} ACCOUNT LOCK`,
     ),
   ];
-  return statements.map((statement) => `${statement};\n`).join('');
 }
 
 /**
@@ -247,9 +268,13 @@ export function quotedName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }
 
-/** In GRANT a database's name is a pattern, in which `_` and `%` stand for other characters. */
 function grantedDatabase(name: string): string {
-  return `${quotedName(name.replaceAll(/[\\_%]/g, '\\$&'))}.*`;
+  return `${quotedName(grantPattern(name))}.*`;
+}
+
+/** In GRANT a database's name is a pattern, in which `_` and `%` stand for other characters. */
+export function grantPattern(database: string): string {
+  return database.replaceAll(/[\\_%]/g, '\\$&');
 }
 
 export function hexText(text: string): string {

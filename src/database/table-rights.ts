@@ -1,14 +1,19 @@
 /**
- * Many frameworks make sure at their start that their tables are there. `CREATE TABLE IF NOT EXISTS` does nothing when the
- * table exists, but the server asks for the right to make it all the same. So services have that right for each table, view and
- * sequence that there is. It lets them change nothing: to replace one they would need DROP as well. They lose the right with
- * the table, which they could make anew otherwise.
+ * The privileges that services have on single tables. A procedure keeps them up to date, with the privileges of the administrator,
+ * so that a migrator can call it before it exits.
  *
- * A procedure does it, with the rights of the administrator, so that a migrator can have it done before it ends.
+ * Many frameworks run `CREATE TABLE IF NOT EXISTS` at their start. It does nothing when the table exists, but needs the privilege
+ * all the same. So services have it for each table, view and sequence that exists. It lets them change nothing, because they
+ * would need DROP to replace one. They lose the privilege with the table, which they could otherwise create again.
+ *
+ * A service may read the ledger's tables and submit entries, and must not change them. MariaDB can't take a table out of a grant
+ * on a whole database. So where the ledger's tables exist, services may write only table by table.
  */
+import { itemTable, ledgerTables } from '../ledger/table-names.ts';
 import {
   accountNames,
   adminUser,
+  grantPattern,
   hexText,
   migratorUser,
   quotedName,
@@ -18,21 +23,26 @@ import {
 
 const PROCEDURE = 'mysql.holdfast_table_rights';
 
-/** Gives the rights for what there is now. */
+/** Grants the privileges for the tables that exist now. */
 export const FOLLOW_TABLES = `CALL ${PROCEDURE}()`;
 
-/** What has to be there for `FOLLOW_TABLES`; for the administrator, who must exist at localhost. */
+/** Creates what `FOLLOW_TABLES` calls, one statement a line. The administrator must exist at localhost. */
 export function tableRightsSql(database: string, hosts: AccountHosts): string[] {
-  const migrators = accountNames(migratorUser, hosts).join(', ');
+  return migratorProcedure(PROCEDURE, body(database), hosts);
+}
+
+/** Creates a procedure that the migrator may call, and that runs with the privileges of the administrator. */
+export function migratorProcedure(name: string, body: string, hosts: AccountHosts): string[] {
   return [
-    `CREATE OR REPLACE DEFINER = ${quotedName(adminUser)}@localhost PROCEDURE ${PROCEDURE}() ${body(database)}`,
-    `GRANT EXECUTE ON PROCEDURE ${PROCEDURE} TO ${migrators}`,
+    `CREATE OR REPLACE DEFINER = ${quotedName(adminUser)}@localhost PROCEDURE ${name}() ${body.replaceAll(/\s+/g, ' ')}`,
+    `GRANT EXECUTE ON PROCEDURE ${name} TO ${accountNames(migratorUser, hosts).join(', ')}`,
   ];
 }
 
 /**
- * Rows and FLUSH instead of GRANT, which takes a millisecond for each table and account. Each server has accounts of its own, so
- * nothing of it is sent to replicas. Names are compared as bytes, since letters of both cases differ in them.
+ * It writes rows and flushes instead of using GRANT, which takes a millisecond for each table and account. Each server has its own
+ * accounts, so none of this is replicated. Names are compared as bytes, because they are case-sensitive. The privileges on tables
+ * are loaded before those on the database are taken away, so that no write is refused in between.
  */
 function body(database: string): string {
   const name = hexText(database);
@@ -41,14 +51,28 @@ function body(database: string): string {
   const given = `Db = ${name} AND ${isService}`;
   const tables = `information_schema.TABLES WHERE TABLE_SCHEMA = ${name}`;
   const gone = `SELECT BINARY Table_name AS name FROM mysql.tables_priv WHERE ${given} EXCEPT SELECT BINARY TABLE_NAME FROM ${tables}`;
+  const isLedger = `BINARY TABLE_NAME IN (${ledgerTables.map((table) => `'${table}'`).join(', ')})`;
+  const submitted = ['log', 'entry_key', 'payload']
+    .map((column) => `SELECT '${column}' AS name`)
+    .join(' UNION ');
   return `BEGIN
     DECLARE logs BOOLEAN DEFAULT @@SESSION.sql_log_bin;
+    DECLARE writes CHAR DEFAULT IF(EXISTS (SELECT 1 FROM ${tables} AND ${isLedger}), 'N', 'Y');
     DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = logs; RESIGNAL; END;
     SET SESSION sql_log_bin = 0;
     DELETE given FROM mysql.tables_priv given JOIN (${gone}) gone ON gone.name = given.Table_name WHERE ${given};
-    INSERT IGNORE INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv)
-      SELECT Host, ${name}, User, TABLE_NAME, 'Create,Create View' FROM mysql.global_priv JOIN ${tables} AND ${isService};
+    INSERT INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv, Column_priv)
+      SELECT Host, ${name}, User, TABLE_NAME, IF(${isLedger}, 'Select', 'Insert,Update,Delete,Create,Create View'),
+        IF(BINARY TABLE_NAME = '${itemTable}', 'Insert', '')
+      FROM mysql.global_priv JOIN ${tables} AND ${isService}
+      ON DUPLICATE KEY UPDATE Table_priv = VALUES(Table_priv), Column_priv = VALUES(Column_priv);
+    INSERT IGNORE INTO mysql.columns_priv (Host, Db, User, Table_name, Column_name, Column_priv)
+      SELECT Host, Db, User, Table_name, submitted.name, 'Insert' FROM mysql.tables_priv JOIN (${submitted}) submitted
+      WHERE ${given} AND Table_name = '${itemTable}';
     FLUSH LOCAL PRIVILEGES;
+    UPDATE mysql.db SET Insert_priv = writes, Update_priv = writes, Delete_priv = writes
+      WHERE Db = ${hexText(grantPattern(database))} AND ${isService} AND Insert_priv <> writes;
+    IF ROW_COUNT() > 0 THEN FLUSH LOCAL PRIVILEGES; END IF;
     SET SESSION sql_log_bin = logs;
   END`;
 }

@@ -3,9 +3,15 @@
  * acknowledged anything meanwhile.
  */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
+import { serverPaths } from '../../src/database/single-server.ts';
+import { binlogsIn } from '../../src/database/storage/disk-watch.ts';
+import { LogReader } from '../../src/ledger/log-reader.ts';
+import { makeTables } from '../../src/ledger/schema.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 import { until } from './verb.ts';
@@ -24,9 +30,44 @@ async function mayMakeSure(database: ReplicatedDatabase, primary: string): Promi
   service.destroy();
 }
 
+/** An erasure of a ledger's payload reaches the end of the chain, and no server's binary log gets the payload or the salt again. */
+async function erasesWithoutLogging(database: ReplicatedDatabase, primary: string): Promise<void> {
+  const url = database.url(primary, 'holdfast-migrator');
+  const [payload, salt] = ['Ann, 12 Long Road', 'sixteen-of-salt!'];
+  const migrator = await createConnection(connectionOptions(url));
+  await makeTables(migrator);
+  await migrator.query("INSERT INTO holdfast_ledger_item VALUES (1, 'people', 'a', 0, ?)", [payload]);
+  await migrator.query("INSERT INTO holdfast_ledger_entry VALUES ('people', 1, 1, 1, ?, '')", [salt]);
+  await migrator.end();
+  const copiesOnceItIs = async (expected: string | null): Promise<number[]> => {
+    const counts = [];
+    for (const { id } of database.members) {
+      const reader = new LogReader(database.url(id, 'holdfast-migrator'));
+      await until(
+        () => `${id} has the payload ${expected}`,
+        async () => (await reader.entries('people', 1, 1).catch(() => []))[0]?.payload === expected,
+      );
+      await reader.close();
+      const { data } = serverPaths(join(database.folder, id));
+      const files = await Promise.all(
+        (await binlogsIn(data)).map(({ name }) => readFile(join(data, name), 'latin1')),
+      );
+      counts.push(...[payload, salt].map((text) => files.join('').split(text).length - 1));
+    }
+    return counts;
+  };
+  const before = await copiesOnceItIs(payload);
+  assert.ok(before.every((count) => count > 0));
+  const reader = new LogReader(url);
+  assert.ok(await reader.erase('people', 1));
+  await reader.close();
+  assert.deepEqual(await copiesOnceItIs(null), before);
+}
+
 test('a primary whose server or agent is killed loses nothing, and another one takes over', async () => {
   await keepsWrites(async (database, writers) => {
     const first = await database.healthy();
+    await erasesWithoutLogging(database, first.primary ?? '');
     process.kill(database.serverOf(first.primary ?? ''), 'SIGKILL');
     await database.changed(first.epoch);
     await writers.goOn();

@@ -1,4 +1,5 @@
 /** What a member asks of its own server and tells it, as a primary and as a replica. */
+import { keepingStatements } from '../erasure.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
 import { placeOf, type MemberParts, type Upstream } from './member-parts.ts';
 import type { ServerSession, Row } from './server-session.ts';
@@ -76,7 +77,15 @@ export async function hasAnswered(server: ServerSession, asking: Asking): Promis
 
 /** Acknowledges what comes from now on. What it was only told until now is sent again. */
 export async function follow(server: ServerSession): Promise<void> {
-  await server.run('STOP SLAVE', 'SET GLOBAL rpl_semi_sync_slave_enabled = 1', 'START SLAVE');
+  await server.run(
+    'STOP SLAVE',
+    'SET GLOBAL rpl_semi_sync_slave_enabled = 1',
+    keepingStatements('START SLAVE'),
+  );
+}
+
+export async function startApplying(server: ServerSession): Promise<void> {
+  await server.run(keepingStatements('START SLAVE SQL_THREAD'));
 }
 
 async function silences(server: ServerSession): Promise<number> {
@@ -92,6 +101,8 @@ export async function open(server: ServerSession, { alone }: { readonly alone: b
   await server.run(
     'STOP SLAVE',
     'RESET SLAVE ALL',
+    // A start of the applier threads that was killed may have left another format.
+    'SET GLOBAL binlog_format = ROW',
     `SET GLOBAL rpl_semi_sync_master_enabled = ${alone ? 0 : 1}`,
     'SET GLOBAL read_only = 0',
   );

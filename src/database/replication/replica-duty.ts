@@ -27,6 +27,7 @@ import {
   written,
   type Asking,
   type ReplicaStatus,
+  startApplying,
 } from './member-server.ts';
 
 /** The other server has no certificate, or another one. */
@@ -248,7 +249,7 @@ export class ReplicaDuty {
     const isAtWork = applies || this.#asking !== undefined;
     if (applyError.code !== 0) await this.#applyAgain(applyError.text, lease, running);
     else if (receives && !isAtWork && (await this.resign(STOPPED, lease, running)))
-      await running.session.run('START SLAVE SQL_THREAD');
+      await startApplying(running.session);
     const isBroken = !receives && isAtWork && receiveError.code !== 0;
     if (isBroken && clock() - this.#connectedAt >= this.#parts.keeper.relax(AGAIN))
       await this.#receiveAgain(receiveError, lease, running);
@@ -273,7 +274,7 @@ export class ReplicaDuty {
     this.#triedAt = clock();
     this.#tries += 1;
     if (this.#tries > TRIES) this.divergence = why;
-    else await running.session.run('START SLAVE SQL_THREAD');
+    else await startApplying(running.session);
   }
 
   async #receiveAgain(

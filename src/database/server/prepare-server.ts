@@ -6,7 +6,9 @@ import { accountsSql, anywhere, ownMachine, type AccountHosts, type DatabaseAcco
 import { emptyTemporaryFolder, initialiseDataFolder } from '../data-folder.ts';
 import { serverPaths, singleServer, type SingleServerOptions } from '../single-server.ts';
 import { createSparseGcache } from '../storage/gcache.ts';
+import { FOLLOW_TABLES } from '../table-rights.ts';
 import { finishWrites } from './finish-writes.ts';
+import { routinesSql } from './routines.ts';
 import type { ServerCommand } from './server-process.ts';
 import { claimData, programVersion, type Version } from './server-version.ts';
 import { volumeOf } from './volume.ts';
@@ -50,7 +52,9 @@ export async function prepareServer(
   const accounts = accountsSql(wanted.accounts, hostsOf(place));
   // One line more of the file: each server has accounts of its own.
   const own = wanted.galera === undefined ? '' : `${NOT_SHARED};\n`;
-  await writeFile(paths.accounts, own + accounts, { mode: 0o600 });
+  // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
+  const routines = [...routinesSql(wanted.accounts.database, hostsOf(place)), FOLLOW_TABLES];
+  await writeFile(paths.accounts, `${own}${accounts}${routines.join(';\n')};\n`, { mode: 0o600 });
   return { command: { program, args, port: wanted.port }, version };
 }
 

@@ -5,13 +5,14 @@
 import { mkdir } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
-import { accountsChangeSql, accountsSql, type DatabaseAccounts } from '../accounts.ts';
+import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
 import { probeDatabase, type DatabaseAnswer } from '../probe.ts';
 import { serverPaths } from '../single-server.ts';
-import { FOLLOW_TABLES, tableRightsSql } from '../table-rights.ts';
+import { FOLLOW_TABLES } from '../table-rights.ts';
 import { timedQuery } from '../timed-query.ts';
 import { hostsOf, NOT_SHARED, prepareServer, type ServerPlace, type WantedServer } from './prepare-server.ts';
+import { routinesSql } from './routines.ts';
 import { isRunning, type ServerLife, type ServerProcess } from './server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
 import type { Version } from './server-version.ts';
@@ -153,15 +154,15 @@ export class ServerSupervisor {
       const hosts = hostsOf(place);
       const changes =
         before === undefined
-          ? accountsSql(next.accounts, hosts).trimEnd().split('\n')
+          ? adoptAccountsSql(next.accounts, hosts)
           : accountsChangeSql(before.accounts, next.accounts, hosts);
       const tables = await tablesMark(serverPaths(place.folder).data);
       if (changes.length === 0 && tables === this.#tables) return {};
-      const rights = this.#tables === undefined ? tableRightsSql(next.accounts.database, hosts) : [];
+      const routines = this.#tables === undefined ? routinesSql(next.accounts.database, hosts) : [];
       await carryOut(url, [
         ...(next.galera === undefined ? [] : [NOT_SHARED]),
         ...changes,
-        ...rights,
+        ...routines,
         FOLLOW_TABLES,
       ]);
       this.#tables = tables;

@@ -173,7 +173,7 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
     (server, _, answer) => answer([...(sessions.get(server) ?? [])].map(([id, { user }]) => ({ id, user }))),
   ],
   [/^KILL (\d+)$/, done((server, { found }) => endConnection(server, Number(found[1])))],
-  [/^SET SESSION sql_log_bin/, done(() => undefined)],
+  [/^SET (SESSION sql_log_bin|GLOBAL binlog_format)/, done(() => undefined)],
   [/^SELECT Host FROM mysql\.global_priv/, (_server, _asked, answer) => answer([{ Host: '%' }])],
   [
     /^ALTER USER \?@\? ACCOUNT (UN)?LOCK$/,
@@ -225,9 +225,9 @@ const STATEMENTS: readonly (readonly [RegExp, Statement])[] = [
   ],
   [/^STOP SLAVE IO_THREAD$/, (server, _, answer) => server.stopReceiving(() => answer([]))],
   [/^START SLAVE IO_THREAD$/, done((server) => server.startReceiving())],
-  [/^START SLAVE SQL_THREAD$/, done((server) => server.startApplying())],
+  [/; START SLAVE SQL_THREAD;/, done((server) => server.startApplying())],
   [
-    /^START SLAVE$/,
+    /; START SLAVE;/,
     done((server) => {
       server.startReceiving();
       server.startApplying();
