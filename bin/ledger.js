@@ -5,4 +5,13 @@ const source = new URL('../src/ledger/client/index.ts', import.meta.url);
 const built = new URL('../dist/ledger/client/index.js', import.meta.url);
 const client = await import((existsSync(source) ? source : built).href);
 
-export const { Ledger, LedgerConflictError, LedgerRefusedError, LedgerUnavailableError } = client;
+export const {
+  Ledger,
+  LedgerConflictError,
+  LedgerProofError,
+  LedgerRefusedError,
+  LedgerUnavailableError,
+  verifyCheckpoint,
+  verifyConsistency,
+  verifyInclusion,
+} = client;

@@ -43,7 +43,7 @@ export function signCheckpoint({ origin, size, root }: Checkpoint, key: KeyObjec
 /** What a checkpoint says, whoever has signed it. @throws UserError for what is none */
 export function parseCheckpoint(note: string): Checkpoint {
   const [origin = '', size = '', root = ''] = note.split('\n');
-  if (origin === '' || !/^(0|[1-9]\d{0,15})$/.test(size) || Buffer.from(root, 'base64').length !== 32)
+  if (origin === '' || !/^(0|[1-9]\d{0,15})$/.test(size) || strictBase64(root).length !== 32)
     throw new UserError(
       'this is no checkpoint of a log: expected its name, its size and its root, a line each',
     );
@@ -67,8 +67,8 @@ export function openNote(note: string, verifier: string): string {
     .slice(end + 1)
     .split('\n')
     .some((line) => {
-      const [dash, signer, encoded = ''] = line.split(' ');
-      const bytes = Buffer.from(encoded, 'base64');
+      const [, dash, signer, encoded = ''] = /^(\S+) (\S+) (\S+)$/.exec(line) ?? [];
+      const bytes = strictBase64(encoded);
       if (dash !== '—' || signer !== name || !bytes.subarray(0, ID_BYTES).equals(id)) return false;
       return verify(null, Buffer.from(text), key, bytes.subarray(ID_BYTES));
     });
@@ -87,7 +87,22 @@ function parseVerifier(text: string): { name: string; id: Buffer; key: KeyObject
   return { name, id: Buffer.from(id, 'hex'), key };
 }
 
+/** Node's decoder skips characters that are not base64. This one returns no bytes unless the text is canonical. */
+function strictBase64(text: string): Buffer {
+  const bytes = Buffer.from(text, 'base64');
+  return bytes.toString('base64') === text ? bytes : Buffer.alloc(0);
+}
+
+/** Exporting a key takes longer than signing with it. */
+const exported = new WeakMap<KeyObject, Buffer>();
+
 function publicBytes(key: KeyObject): Buffer {
+  const bytes = exported.get(key) ?? exportPublic(key);
+  exported.set(key, bytes);
+  return bytes;
+}
+
+function exportPublic(key: KeyObject): Buffer {
   const publicKey = key.type === 'private' ? createPublicKey(key) : key;
   return publicKey.export({ format: 'der', type: 'spki' }).subarray(-32);
 }

@@ -1,114 +1,241 @@
 /**
- * Compares the logs in the database with the last checkpoints that are kept outside of it. A log that has got shorter, or is
- * another one, is found before anything is added to it.
+ * The only holder of the signing key. It keeps the ledger from signing two histories under one origin:
+ *
+ * - It trusts the tree of a log only after proving that it continues the checkpoint that is kept outside the database. From then
+ *   on the tree grows only by the commits of this process.
+ * - It signs a smaller size only with a consistency proof that leads to the trusted tree.
+ * - It hands out a signature only after a checkpoint at least as large was stored, by compare-and-swap. So no restart and no
+ *   second process can forget what was signed.
+ * - A log without a kept checkpoint gets a new origin.
  */
 import type { KeyObject } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { OperationError } from '../app/failure.ts';
-import { parseCheckpoint, signCheckpoint, type Checkpoint } from './checkpoint.ts';
-import { rootOfHead, type LogHead, type LogReader } from './log-reader.ts';
-import { treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
+import type { CheckpointStore } from './checkpoint-store.ts';
+import { parseCheckpoint, signCheckpoint, verifierKey, type Checkpoint } from './checkpoint.ts';
+import { haltReason, LogChanged, type Divergence } from './divergence.ts';
+import { continues, rootWithin, type TreeHead } from './log-comparison.ts';
+import type { LogHead, LogReader } from './log-reader.ts';
+import { EMPTY_TREE, isSameTree, isWellFormed, treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
+import { newOrigin } from './origin.ts';
 
-/**
- * So many of the last entries are computed anew when a process checks for the first time, of all logs together; the rest stands
- * by what the trees have stored.
- */
+/** The first check of a process recomputes this many of the last entries, of all logs together. */
 const RECENT = 10_000;
 
-/** Where checkpoints are kept, outside of the database. */
-export interface CheckpointStore {
-  /** How old the kept checkpoint of a log that grows may be; ms. */
-  readonly saveEvery: number;
-  /** By log. */
-  load(): Promise<ReadonlyMap<string, string>>;
-  save(log: string, checkpoint: string): Promise<void>;
-  /** Where that of a log is, for people. */
-  placeOf(log: string): string;
+interface Guarded {
+  tree: GrowingTree;
+  /** Undefined for a log that the store has no room for. Such a log is never signed. */
+  readonly origin: string | undefined;
+  kept: { readonly note: string; readonly size: number } | undefined;
 }
 
-/** The database has not the log that it had. Only people know what to do. */
-export class LogChanged extends OperationError {}
+/** Another process or an operator has changed the store. The request can be sent again after the next check. */
+export class CheckpointNotKept extends OperationError {}
 
 export class LogGuard {
   readonly #store: CheckpointStore;
-  readonly #origin: (log: string) => string;
+  readonly #app: string;
   readonly #key: KeyObject;
-  /** Newer than what is stored. */
-  readonly #latest = new Map<string, GrowingTree>();
+  #logs = new Map<string, Guarded>();
   readonly #unsaved = new Set<string>();
-  readonly #saved = new Set<string>();
   #hasChecked = false;
+  /** Checks and saves run one after the other. */
+  #turn: Promise<unknown> = Promise.resolve();
+  #nextSave: Promise<void> | undefined;
+  #savedAt = -Infinity;
+  #nextCheck: PromiseWithResolvers<readonly Divergence[]> | undefined;
 
-  constructor(store: CheckpointStore, origin: (log: string) => string, key: KeyObject) {
+  constructor(store: CheckpointStore, app: string, key: KeyObject) {
     this.#store = store;
-    this.#origin = origin;
+    this.#app = app;
     this.#key = key;
   }
 
-  /** @throws LogChanged */
+  get mostLogs(): number {
+    return this.#store.mostLogs;
+  }
+
+  get isCheckDue(): boolean {
+    return this.#nextCheck !== undefined;
+  }
+
+  /** Asks the sequencer for another check. Resolves with the logs that diverge in a check that starts after this call. */
+  requestCheck(): Promise<readonly Divergence[]> {
+    this.#nextCheck ??= Promise.withResolvers();
+    return this.#nextCheck.promise;
+  }
+
+  /** Compares every log with its checkpoint, and trusts the database's trees if all of them pass. @throws LogChanged */
   async check(reader: LogReader): Promise<void> {
-    const kept = await this.#kept();
-    const heads = new Map((await reader.heads([...kept.keys()])).map((head) => [head.log, head]));
-    const recent = this.#hasChecked ? 0 : RECENT / kept.size;
-    for (const [log, checkpoint] of kept)
-      await this.#checkLog(log, checkpoint, { reader, recent, head: heads.get(log) });
-    this.#hasChecked = true;
+    const requested = this.#nextCheck;
+    this.#nextCheck = undefined;
+    // With the acknowledged entries in the store, a later process also knows which receipts are lost.
+    await this.save().catch(() => undefined);
+    const diverged = await this.#inTurn(() => this.#compare(reader));
+    requested?.resolve(diverged);
+    const [first] = diverged;
+    if (first !== undefined)
+      throw new LogChanged(haltReason(first, diverged.length - 1, this.#store.placeOf(first.log)));
   }
 
-  async #kept(): Promise<Map<string, Checkpoint>> {
-    const stored = new Map(
-      [...(await this.#store.load())].map(([log, note]) => [log, parseCheckpoint(note)] as const),
-    );
-    // Whoever has removed a checkpoint takes the log as it is.
-    for (const log of this.#saved) if (!stored.has(log)) this.#latest.delete(log);
-    const seen = [...this.#latest].map(([log, tree]) => [log, this.#checkpoint(log, tree)] as const);
-    return new Map([...stored, ...seen]);
+  /** The trusted tree of a log; empty for one that has no entries. */
+  treeOf(log: string): GrowingTree {
+    return this.#logs.get(log)?.tree ?? EMPTY_TREE;
   }
 
-  async #checkLog(
-    log: string,
-    { size, root }: Checkpoint,
-    { reader, recent, head }: { reader: LogReader; recent: number; head: LogHead | undefined },
-  ): Promise<void> {
-    const has = head?.size ?? 0;
-    if (has < size)
-      throw this.#changed(
-        log,
-        `it had ${size} entries, and the database has ${has === 0 ? 'none' : has} of them`,
-      );
-    if (head === undefined) return;
-    const proofs = reader.proofs(log);
-    const isSame =
-      (await proofs.root(size)).equals(root) &&
-      (await proofs.root(has)).equals(rootOfHead(head)) &&
-      (recent === 0 || (await reader.isSound(log, has, recent)));
-    if (!isSame) throw this.#changed(log, `its first ${size} entries are not those that it had`);
+  trusts(log: string, tree: GrowingTree): boolean {
+    return isSameTree(this.treeOf(log), tree);
   }
 
-  #changed(log: string, what: string): LogChanged {
-    return new LogChanged(
-      `the log ${log} was shortened or changed: ${what}. Nothing is added to any log. Bring back the database that has them; ` +
-        `or, if this is meant, remove ${this.#store.placeOf(log)}`,
-    );
+  /** Whether the log exists, or else reserves room for it. */
+  admit(log: string): boolean {
+    if (this.#logs.has(log)) return true;
+    if (this.#logs.size >= this.mostLogs) return false;
+    this.note(log, EMPTY_TREE);
+    return true;
   }
 
+  /** Records a commit of this process. */
   note(log: string, tree: GrowingTree): void {
-    this.#latest.set(log, tree);
+    const guarded = this.#logs.get(log) ?? this.#unsigned(log, this.#logs.size);
+    guarded.tree = tree;
+    this.#logs.set(log, guarded);
     this.#unsaved.add(log);
   }
 
-  /** Writes the checkpoints of the logs that have grown. */
-  async save(): Promise<void> {
-    for (const log of this.#unsaved) {
-      const tree = this.#latest.get(log);
-      if (tree !== undefined)
-        await this.#store.save(log, signCheckpoint(this.#checkpoint(log, tree), this.#key));
-      this.#saved.add(log);
-      // It may have grown meanwhile.
-      if (this.#latest.get(log) === tree) this.#unsaved.delete(log);
-    }
+  /** Stores the checkpoints of the logs that have grown. Callers that wait at the same time share one write. */
+  save(): Promise<void> {
+    this.#nextSave ??= this.#inTurn(async () => {
+      const gap = this.#savedAt + this.#store.saveGapMs - performance.now();
+      if (gap > 0 && this.#unsaved.size > 0) await sleep(gap);
+      this.#nextSave = undefined;
+      await this.#write();
+    });
+    return this.#nextSave;
   }
 
-  #checkpoint(log: string, tree: GrowingTree): Checkpoint {
-    return { origin: this.#origin(log), size: tree.size, root: treeRoot(tree) };
+  /** Undefined for a log without checkpoints. @throws CheckpointNotKept */
+  async publicKey(log: string): Promise<string | undefined> {
+    const origin = await this.#originKeptUpTo(log, 1);
+    return origin && verifierKey(origin, this.#key);
+  }
+
+  /** For a halted ledger, which trusts no tree: the key of the kept checkpoint. */
+  async keptPublicKey(log: string): Promise<string | undefined> {
+    const note = (await this.#store.load()).get(log);
+    return note && verifierKey(parseCheckpoint(note).origin, this.#key);
+  }
+
+  /**
+   * Signs the first `size` entries of a log, which must be at most those of its trusted tree.
+   * @returns undefined for a log that the store has no room for
+   * @throws LogChanged, CheckpointNotKept
+   */
+  async sign(log: string, size: number, reader: LogReader): Promise<string | undefined> {
+    const tree = this.treeOf(log);
+    const origin = await this.#originKeptUpTo(log, Math.max(size, 1));
+    if (origin === undefined) return undefined;
+    const root = await rootWithin(tree, size, reader.proofs(log, tree));
+    if (root !== undefined) return signCheckpoint({ origin, size, root }, this.#key);
+    throw new LogChanged(`the first ${size} entries of the log ${log} are not those that it had`);
+  }
+
+  /** Resolves with the origin of a log once a checkpoint of at least this size is stored under it. */
+  async #originKeptUpTo(log: string, size: number): Promise<string | undefined> {
+    const guarded = this.#logs.get(log);
+    if (guarded?.origin === undefined) return undefined;
+    const isKept = (): boolean => (guarded.kept?.size ?? 0) >= size;
+    if (!isKept()) await this.save();
+    if (isKept()) return guarded.origin;
+    throw new CheckpointNotKept(`the checkpoint of the log ${log} is not stored yet; try again`);
+  }
+
+  async #write(): Promise<void> {
+    const changes = [...this.#unsaved].flatMap((log) => {
+      const guarded = this.#logs.get(log);
+      if (guarded?.origin === undefined || guarded.tree.size === 0) return [];
+      const { origin, tree, kept } = guarded;
+      const after = signCheckpoint({ origin, size: tree.size, root: treeRoot(tree) }, this.#key);
+      return [{ log, before: kept?.note, after, guarded, size: tree.size }];
+    });
+    this.#unsaved.clear();
+    if (changes.length === 0) return;
+    const isStored = await this.#store.replace(changes).catch((cause: unknown) => {
+      for (const { log } of changes) this.#unsaved.add(log);
+      throw new CheckpointNotKept(`the checkpoints can't be stored: ${String(Object(cause).message)}`, {
+        cause,
+      });
+    });
+    this.#savedAt = performance.now();
+    if (isStored) for (const { guarded, after, size } of changes) guarded.kept = { note: after, size };
+    else void this.requestCheck();
+  }
+
+  async #compare(reader: LogReader): Promise<Divergence[]> {
+    // The store is read first, so that it can't be ahead of the heads because another process is still committing.
+    const notes = await this.#store.load();
+    const heads = new Map((await reader.heads()).map((head) => [head.log, head]));
+    const recent = this.#hasChecked ? 0 : RECENT / notes.size;
+    const diverged: Divergence[] = [];
+    const logs = new Map<string, Guarded>();
+    for (const [log, note] of notes) {
+      const kept = checkpointIn(note, this.#store.placeOf(log));
+      const [head, earlier] = [heads.get(log), this.#earlierStates(log, kept)];
+      if (head !== undefined && (await continues(head, earlier, { reader, recent })))
+        logs.set(log, { tree: head.tree, origin: kept.origin, kept: { note, size: kept.size } });
+      else diverged.push(divergence(log, earlier, head));
+    }
+    for (const head of heads.values())
+      if (!notes.has(head.log) && !isWellFormed(head.tree)) diverged.push(divergence(head.log, [head], head));
+    if (diverged.length === 0) this.#adopt(logs, heads);
+    return diverged;
+  }
+
+  /** This process may have acknowledged more than it could store. That counts unless the log has a new origin by now. */
+  #earlierStates(log: string, kept: Checkpoint): TreeHead[] {
+    const { origin, tree = EMPTY_TREE } = this.#logs.get(log) ?? {};
+    const isAhead = origin === kept.origin && tree.size > kept.size;
+    return isAhead ? [kept, { size: tree.size, root: treeRoot(tree) }] : [kept];
+  }
+
+  #adopt(logs: Map<string, Guarded>, heads: ReadonlyMap<string, LogHead>): void {
+    for (const [log, { tree }] of heads)
+      if (!logs.has(log)) logs.set(log, { ...this.#unsigned(log, logs.size), tree });
+    this.#logs = logs;
+    this.#unsaved.clear();
+    for (const [log, { tree, kept }] of logs) if (tree.size !== kept?.size) this.#unsaved.add(log);
+    this.#hasChecked = true;
+  }
+
+  /** @param others how many logs are known besides this one */
+  #unsigned(log: string, others: number): Guarded {
+    const origin = others < this.mostLogs ? newOrigin(this.#app, log) : undefined;
+    return { tree: EMPTY_TREE, origin, kept: undefined };
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#turn.then(work);
+    this.#turn = result.catch(() => undefined);
+    return result;
+  }
+}
+
+function divergence(
+  log: string,
+  earlier: readonly { readonly size: number }[],
+  head: LogHead | undefined,
+): Divergence {
+  return { log, had: Math.max(...earlier.map(({ size }) => size)), has: head?.size ?? 0, time: head?.time };
+}
+
+/** @throws LogChanged, because nothing can be proved about a log whose checkpoint is damaged */
+function checkpointIn(note: string, place: string): Checkpoint {
+  try {
+    return parseCheckpoint(note);
+  } catch (cause) {
+    throw new LogChanged(
+      `${place} is not a checkpoint. Put the log's last checkpoint there, or remove it to continue under a new origin`,
+      { cause },
+    );
   }
 }

@@ -4,6 +4,9 @@ export const MOST_LOG_CHARACTERS = 64;
 /** A name is part of URLs, of files and of what is signed; the tables check the same. */
 export const LOG_NAME = /^[a-z0-9][a-z0-9._-]*$/;
 
+/** The checkpoints of so many logs fit into a ConfigMap of 1 MiB, whatever the names of the logs and the application. */
+export const MOST_LOGS_ON_A_CLUSTER = 2_000;
+
 export const MOST_KEY_CHARACTERS = 190;
 
 /** What a TEXT column holds. */

@@ -1,63 +1,76 @@
-/** Checks a whole log from its entries alone: numbers, times, payloads, and the root that they lead to. */
+/** Checks a whole log from its entries alone: their form, numbers, times and payloads, and the root that they lead to. Pure. */
 import type { Checkpoint } from './checkpoint.ts';
-import { entryLeaf, payloadHash, type Entry } from './entry.ts';
+import { entryProblem, malformedLeafField } from './entry-form.ts';
+import { entryLeaf, type Entry } from './entry.ts';
 import { EMPTY_TREE, grow, treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
+import { EMPTY_ROOT } from './merkle/tree-hash.ts';
+
+const MOST_PROBLEMS = 10;
 
 export class LogCheck {
-  /** What is wrong with the log, the first things only. */
+  /** The first few things that are wrong with the log. */
   readonly problems: string[] = [];
+  /** The size of the largest checkpoint. No signature covers the entries after it. */
+  readonly signedSize: number;
+  /** How many entries have no payload. No signature can show whether an erasure was legitimate. */
+  erased = 0;
   readonly #checkpoints: readonly Checkpoint[];
   #tree: GrowingTree = EMPTY_TREE;
   #time = '';
 
-  /** @param checkpoints of this log, in any order: each has to be on its way */
+  /** @param checkpoints of this log, in any order; the log has to start with each of them */
   constructor(checkpoints: readonly Checkpoint[]) {
     this.#checkpoints = checkpoints;
+    this.signedSize = Math.max(0, ...checkpoints.map(({ size }) => size));
+    this.#compareRoots();
   }
 
   get size(): number {
     return this.#tree.size;
   }
 
-  /** The next entries, in their order. */
+  /** Adds the next entries in their order. They come from outside, so they may be anything. */
   add(entries: readonly Entry[]): void {
     // A part ends where a checkpoint is.
     const ends = this.#checkpoints
       .map(({ size }) => size - this.size)
-      .filter((end) => end > 0 && end < entries.length)
-      .toSorted((a, b) => a - b);
+      .filter((end) => end > 0 && end < entries.length);
     let from = 0;
-    for (const end of [...ends, entries.length]) {
-      this.#addPart(entries.slice(from, end));
+    for (const end of new Set([...ends.toSorted((a, b) => a - b), entries.length])) {
+      const part = entries.slice(from, end);
+      const leaves = part.map((entry, index) => this.#leafOf(entry, this.size + index + 1));
+      this.#tree = grow(this.#tree, leaves).tree;
+      this.#compareRoots();
       from = end;
     }
   }
 
   /** To be called once every entry was added. */
   finish(): void {
-    for (const { size } of this.#checkpoints)
-      if (size > this.size)
-        this.#note(`it has ${this.size} entries, and had ${size} when its checkpoint was signed`);
+    if (this.signedSize > this.size)
+      this.note(`it has ${this.size} entries, and had ${this.signedSize} when its checkpoint was signed`);
   }
 
-  #addPart(entries: readonly Entry[]): void {
-    for (const [index, entry] of entries.entries()) this.#judge(entry, this.size + index + 1);
-    this.#tree = grow(this.#tree, entries.map(entryLeaf)).tree;
+  note(problem: string): void {
+    if (this.problems.length < MOST_PROBLEMS && !this.problems.includes(problem)) this.problems.push(problem);
+  }
+
+  #compareRoots(): void {
     for (const { size, root } of this.#checkpoints)
       if (size === this.size && !root.equals(treeRoot(this.#tree)))
-        this.#note(`its first ${size} entries are not those that were signed`);
+        this.note(`its first ${size} entries are not those that were signed`);
   }
 
-  #judge({ seq, time, payload, salt, hash }: Entry, expected: number): void {
-    if (seq !== expected) this.#note(`entry ${seq} stands where ${expected} should`);
-    if (time <= this.#time) this.#note(`entry ${seq} is not later than the one before it`);
+  #leafOf(entry: Entry, expected: number): Buffer {
+    const problem = entryProblem(entry, `entry ${expected}`);
+    if (problem !== undefined) this.note(problem);
+    // Any hash can stand in for a malformed entry, so that the later ones keep their positions.
+    if (problem !== undefined && malformedLeafField(entry) !== undefined) return EMPTY_ROOT;
+    const { seq, time, payload } = entry;
+    if (seq !== expected) this.note(`entry ${seq} stands where ${expected} should`);
+    if (time <= this.#time) this.note(`entry ${seq} is not later than the one before it`);
     this.#time = time;
-    if (payload === null || salt === null) return;
-    if (payloadHash(salt, payload) !== hash)
-      this.#note(`the payload of entry ${seq} is not the one that was appended`);
-  }
-
-  #note(problem: string): void {
-    if (this.problems.length < 10) this.problems.push(problem);
+    if (payload === null) this.erased += 1;
+    return entryLeaf(entry);
   }
 }

@@ -1,8 +1,11 @@
 /** Reads logs, whoever writes them. Every read is a snapshot, so what it sees of a log is a beginning of it, and stays one. */
 import { createPool, type Pool, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../database/connection-url.ts';
+import { BEFORE_ERASURE } from '../database/erasure.ts';
 import { isWithoutGalera, SYNCED_READS } from './galera-reads.ts';
-import { entryLeaf, payloadHash, timeText, type Entry, type Receipt } from './entry.ts';
+import { LogChanged } from './divergence.ts';
+import { hasItsPayload } from './entry-form.ts';
+import { entryLeaf, timeText, type Entry, type Receipt } from './entry.ts';
 import {
   decodeTree,
   edgeNode,
@@ -26,6 +29,14 @@ const PAGE_CHARACTERS = 4_000_000;
 /** How many hashes are read at once for a proof. */
 const TILE = 2 ** STORED_LEVELS;
 
+/** What a server that Holdfast does not run may answer to `BEFORE_ERASURE`. */
+const NOT_ALLOWED = new Set([
+  'ER_SP_DOES_NOT_EXIST',
+  'ER_PROCACCESS_DENIED_ERROR',
+  'ER_DBACCESS_DENIED_ERROR',
+  'ER_SPECIFIC_ACCESS_DENIED_ERROR',
+]);
+
 const columns = 'e.seq, e.time, i.entry_key, i.payload, e.salt, e.payload_hash';
 
 export interface LogHead {
@@ -35,6 +46,9 @@ export interface LogHead {
   readonly time: string;
   readonly tree: GrowingTree;
 }
+
+/** Entries or hashes are missing that the size of the log calls for. */
+export class LogIncomplete extends LogChanged {}
 
 export class LogReader {
   readonly #pool: Pool;
@@ -114,14 +128,27 @@ export class LogReader {
     return row && receiptOf(log, entryOf(row));
   }
 
-  /** Takes the payload away for good; number, time and hash stay. @returns whether there is such an entry */
+  /** Removes the payload and the salt; number, time and hash stay. @returns whether there is such an entry */
   async erase(log: string, seq: number): Promise<boolean> {
-    const { affectedRows } = await this.#change(
-      `UPDATE ${entryTable} e STRAIGHT_JOIN ${itemTable} i FORCE INDEX (PRIMARY) ON i.id = e.item SET i.payload = NULL, e.salt = NULL
-       WHERE e.log = ? AND e.seq = ?`,
-      [log, seq],
-    );
-    return affectedRows > 0;
+    const [entry] = await this.#rows(`SELECT item FROM ${entryTable} WHERE log = ? AND seq = ?`, [log, seq]);
+    if (entry === undefined) return false;
+    const connection = await this.#pool.getConnection();
+    try {
+      for (const sql of BEFORE_ERASURE)
+        await connection.query({ sql, timeout: READ_TIMEOUT }).catch((error: unknown) => {
+          if (!NOT_ALLOWED.has(Object(error).code as string)) throw error;
+        });
+      await connection.query({
+        sql: `UPDATE ${entryTable} e STRAIGHT_JOIN ${itemTable} i FORCE INDEX (PRIMARY) ON i.id = e.item
+          SET i.payload = NULL, i.queued = 0, e.salt = NULL WHERE e.log = ? AND e.seq = ?`,
+        values: [log, seq],
+        timeout: READ_TIMEOUT,
+      });
+      return true;
+    } finally {
+      // Its session logs in another way now.
+      connection.destroy();
+    }
   }
 
   /** For proofs about one moment; it keeps what it has read. @param tree of the log's head, whose edge need not be read then */
@@ -138,7 +165,7 @@ export class LogReader {
       const hashes = tiles.get(name) ?? this.#tile(log, stored, tile);
       tiles.set(name, hashes);
       const own = (await hashes).slice(first % TILE, (first % TILE) + width);
-      if (own.length < width) throw new Error(`the log ${log} lacks a part that belongs to it`);
+      if (own.length < width) throw new LogIncomplete(`the database lacks a part of the log ${log}`);
       return folded(own);
     });
   }
@@ -187,11 +214,6 @@ export class LogReader {
     const [rows] = await this.#pool.query<RowDataPacket[]>({ sql, values, timeout: READ_TIMEOUT });
     return rows;
   }
-
-  async #change(sql: string, values: unknown[]): Promise<{ readonly affectedRows: number }> {
-    const [result] = await this.#pool.query({ sql, values, timeout: READ_TIMEOUT });
-    return result as { affectedRows: number };
-  }
 }
 
 export function receiptOf(log: string, { seq, time, key, hash }: Entry): Receipt {
@@ -217,10 +239,6 @@ function numberedOf(row: RowDataPacket): Omit<Entry, 'payload' | 'salt'> {
     key: String(row['entry_key']),
     hash: (row['payload_hash'] as Buffer).toString('hex'),
   };
-}
-
-function hasItsPayload({ payload, salt, hash }: Entry): boolean {
-  return payload === null || salt === null || payloadHash(salt, payload) === hash;
 }
 
 /** The root over a power of two of hashes. */

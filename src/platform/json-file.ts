@@ -5,6 +5,12 @@ import { dirname } from 'node:path';
 
 /** Replaces a file's content atomically and durably; readable by its owner only. */
 export async function writeFileSafely(path: string, content: string): Promise<void> {
+  await replaceFile(path, content);
+  await syncFolder(dirname(path));
+}
+
+/** Replaces a file's content atomically. The new content is durable after the next `syncFolder`. */
+export async function replaceFile(path: string, content: string): Promise<void> {
   const next = `${path}.${randomBytes(6).toString('hex')}.next`;
   const file = await open(next, 'w', 0o600);
   try {
@@ -18,7 +24,10 @@ export async function writeFileSafely(path: string, content: string): Promise<vo
     await file.close();
   }
   await rename(next, path);
-  const folder = await open(dirname(path));
+}
+
+export async function syncFolder(path: string): Promise<void> {
+  const folder = await open(path);
   try {
     await folder.sync();
   } finally {

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { openCheckpoint } from '../../src/ledger/checkpoint.ts';
-import type { InclusionProof } from '../../src/ledger/client/ledger.ts';
+import type { InclusionProof } from '../../src/ledger/client/index.ts';
 import { entryLeaf, type Entry, type Receipt } from '../../src/ledger/entry.ts';
 import { isIncluded } from '../../src/ledger/merkle/check-proof.ts';
 import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';

@@ -1,15 +1,22 @@
 /** What clients see of the ledger, in any language and in TypeScript, and what it does about a log that was tampered with. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFile, rm } from 'node:fs/promises';
+import { get, type IncomingMessage } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { openCheckpoint } from '../../src/ledger/checkpoint.ts';
-import { LedgerConflictError, LedgerUnavailableError } from '../../src/ledger/client/ledger-error.ts';
-import type { Ledger } from '../../src/ledger/client/ledger.ts';
-import { entryLeaf, type Entry } from '../../src/ledger/entry.ts';
-import { isConsistent, isIncluded } from '../../src/ledger/merkle/check-proof.ts';
+import {
+  LedgerConflictError,
+  LedgerRefusedError,
+  LedgerUnavailableError,
+  verifyConsistency,
+  verifyInclusion,
+  type Entry,
+  type Ledger,
+  type NewEntry,
+} from '../../src/ledger/client/index.ts';
 import { entryTable, headTable, itemTable, sequencerTable } from '../../src/ledger/table-names.ts';
 import { TOKEN_HEADER } from '../../src/ledger/service/forward.ts';
 import { eventually } from '../support/haproxy.ts';
@@ -87,7 +94,6 @@ describe('the ledger', () => {
         413,
         /65536 bytes, and at most 65535/,
       ],
-      ['/logs/orders/batch', { entries: [{ key: 'a', payload: '' }, {}] }, 400, /^entries\[1\]\.key/],
       ['/logs/orders/batch', { entries: [] }, 400, /1 to 1000 entries/],
       ['/logs/orders', undefined, 404, /there is no log orders yet/],
       ['/orders', undefined, 404, /docs\/ledger\.md/],
@@ -99,6 +105,49 @@ describe('the ledger', () => {
     }
     const stranger = new URL(ledgers.url('one')).origin;
     assert.equal((await ask('/logs', undefined, `${stranger}/somebody`))[0], 401);
+  });
+
+  it('refuses a body that is not UTF-8', async () => {
+    const body = Buffer.from('{"key":"a","payload":"Müller"}', 'latin1');
+    const response = await fetch(`${ledgers.url('one')}/logs/orders/entries`, { method: 'POST', body });
+    assert.deepEqual([response.status, /not UTF-8/.test(await response.text())], [400, true]);
+  });
+
+  it('judges each entry of a batch by itself', async () => {
+    const entries = ['a', 'x'.repeat(70_000), undefined, 'b'].map((payload, index) => ({
+      key: `${index}`,
+      payload,
+    }));
+    const [, answer] = await ask('/logs/mixed/batch', { entries });
+    const { results } = answer as { results: { status: number; seq?: number }[] };
+    assert.deepEqual(
+      results.map(({ status, seq }) => seq ?? status),
+      [1, 413, 400, 2],
+    );
+    const more = [...entries, { key: 'k'.repeat(9 * 2 ** 20), payload: '' }] as NewEntry[];
+    const settled = await Promise.allSettled(more.map((entry) => ledger.append('mixed', entry)));
+    assert.deepEqual(
+      settled.map((one) =>
+        one.status === 'fulfilled' ? one.value.seq : one.reason instanceof LedgerRefusedError,
+      ),
+      [1, true, true, 2, true],
+    );
+  });
+
+  it('keeps more followers than its connections can queue, and sends each of them a new entry', async () => {
+    const streams = await Promise.all(
+      Array.from({ length: 1_200 }, (_, index) =>
+        once(get(`${ledgers.url('one')}/logs/crowd-${index % 3}/follow`, { agent: false }), 'response').then(
+          ([response]) => response as IncomingMessage,
+        ),
+      ),
+    );
+    const firsts = streams.map(async (stream) => {
+      for await (const chunk of stream) if (String(chunk).includes('id: 1')) return true;
+      return false;
+    });
+    for (const index of [0, 1, 2]) await ledger.append(`crowd-${index}`, { key: 'a', payload: '' });
+    assert.equal((await Promise.all(firsts)).filter(Boolean).length, 1_200);
   });
 
   it('waits with a key that an open transaction has, and with nothing else', async () => {
@@ -149,20 +198,12 @@ describe('the ledger', () => {
     for (let n = 1; n <= 700; n += 1) void ledger.append('proved', { key: String(n), payload: `${n}` });
     await ledger.receipt('proved', '700');
     const { publicKey } = await ledger.state('proved');
-    const earlier = openCheckpoint(await ledger.checkpoint('proved', 300), publicKey);
+    const earlier = await ledger.checkpoint('proved', 300);
     for (const seq of [1, 256, 257, 513, 700]) {
-      const proof = await ledger.prove('proved', seq);
-      const { size, root } = openCheckpoint(proof.checkpoint, publicKey);
-      const path = proof.path.map((hash) => Buffer.from(hash, 'base64'));
-      assert.ok(isIncluded({ leaf: entryLeaf(proof.receipt), index: seq - 1, size, root, path }), `${seq}`);
+      const [entry] = await ledger.read('proved', seq, 1);
+      assert.equal(verifyInclusion(await ledger.prove('proved', seq), publicKey, entry).size, 700);
     }
-    const [, answer] = (await ask('/logs/proved/consistency?from=300')) as [
-      number,
-      { path: string[]; checkpoint: string },
-    ];
-    const later = openCheckpoint(answer.checkpoint, publicKey);
-    const path = answer.path.map((hash) => Buffer.from(hash, 'base64'));
-    assert.ok(isConsistent({ earlier, later, path }));
+    assert.equal(verifyConsistency(earlier, await ledger.consistency('proved', 300), publicKey).size, 700);
   });
 
   it('forgets a payload, and every proof holds', async () => {
@@ -182,8 +223,11 @@ describe('the ledger', () => {
     await ledgers.until('two', 'standby');
     const second = ledgers.client('two');
     assert.equal((await second.append('passed', { key: 'a', payload: '' })).seq, 1);
+    const { publicKey } = await second.state('passed');
+    assert.equal(verifyInclusion(await second.prove('passed', 1), publicKey).size, 1);
     await ledgers.end('one', 'SIGTERM');
     assert.equal((await second.append('passed', { key: 'b', payload: '' })).seq, 2);
+    assert.equal(verifyInclusion(await second.prove('passed', 2), publicKey).size, 2);
     await ledgers.start('one', server.url());
     await ledgers.until('one', 'standby');
     await ledgers.end('two', 'SIGTERM');
@@ -206,12 +250,44 @@ describe('the ledger', () => {
     proxy.close();
   });
 
+  it('signs no second history of a log that is exchanged while it runs', async () => {
+    for (const log of ['real', 'fake']) await ledger.append(log, { key: 'a', payload: log });
+    const first = await ledger.checkpoint('real');
+    const swap = async (): Promise<void> => {
+      for (const table of [itemTable, entryTable, headTable])
+        for (const [from, to] of [
+          ['real', 'swap'],
+          ['fake', 'real'],
+          ['swap', 'fake'],
+        ])
+          await database.query(`UPDATE ${table} SET log = ? WHERE log = ?`, [to, from]);
+    };
+    const isRefused = (error: unknown): boolean => error instanceof LedgerRefusedError && error.cause === 409;
+    await swap();
+    assert.equal(await ledger.checkpoint('real'), first);
+    await assert.rejects(ledger.prove('real', 1), isRefused);
+    await ledgers.until('one', 'halted');
+    for (const log of ['real', 'proved']) await assert.rejects(ledger.checkpoint(log), isRefused);
+    await swap();
+    await ledgers.until('one', 'leading');
+
+    // After that check the sequencer has no head in memory, so the next append reads the exchanged one.
+    await swap();
+    const appended = ledger.append('real', { key: 'b', payload: '' });
+    await ledgers.until('one', 'halted');
+    await swap();
+    assert.equal((await appended).seq, 2);
+    const { publicKey } = await ledger.state('real');
+    assert.equal(verifyConsistency(first, await ledger.consistency('real', 1), publicKey).size, 2);
+  });
+
   it('adds nothing to a log that was shortened or changed, and says so', async () => {
     for (const key of ['a', 'b', 'c']) await ledger.append('checked', { key, payload: key });
     const file = join(ledgers.folder, 'checkpoints', 'checked.checkpoint');
     await eventually('the checkpoint is kept', async () =>
-      (await readFile(file, 'utf8').catch(() => '')).startsWith('shop/checked\n3\n'),
+      (await readFile(file, 'utf8').catch(() => '')).includes('shop/checked\n3\n'),
     );
+    const before = await ledger.state('checked');
     const restart = async (): Promise<void> => {
       await ledgers.end('one', 'SIGTERM');
       await ledgers.start('one', server.url());
@@ -242,11 +318,13 @@ describe('the ledger', () => {
       /the log checked was shortened or changed: it had 3 entries, and the database has none/,
     );
     assert.ok(problem.includes(`remove ${file}`), problem);
-    // Whoever means it says so, and begins anew.
+    // Without its checkpoint the log starts again under a new origin.
     for (const table of [entryTable, itemTable])
       await database.query(`DELETE FROM ${table} WHERE log = 'checked'`);
     await rm(file);
     await ledgers.until('one', 'leading');
     assert.equal((await ledger.append('checked', { key: 'a', payload: '' })).seq, 1);
+    const origins = [before, await ledger.state('checked')].map(({ publicKey }) => publicKey.split('+')[0]);
+    assert.notEqual(origins[0], origins[1]);
   });
 });

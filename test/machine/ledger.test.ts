@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
+import { createConnection } from 'mysql2/promise';
+import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';
 import type { Entry, Receipt } from '../../src/ledger/entry.ts';
+import { ledgerTables } from '../../src/ledger/table-names.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { program } from '../support/programs.ts';
@@ -63,6 +66,8 @@ test('the ledger runs beside the application, and is used from the command line'
   const environment = await readFile(`/proc/${app.pids()['web-1']}/environ`, 'utf8');
   const [, url = ''] = /(?:^|\0)LEDGER_URL=([^\0]+)/.exec(environment) ?? [];
   assert.equal((await fetch(`${url}/logs/orders/entries/1`)).status, 200);
+  await onlySubmits(/(?:^|\0)DATABASE_URL=([^\0]+)/.exec(environment)?.[1] ?? '');
+  await continuesUnderNewOrigin(app);
 
   await app.edit('ledger: { store: database }\n', '');
   await app.must('up', '--detach');
@@ -76,7 +81,7 @@ async function offline(app: AppFolder, tail: string): Promise<void> {
   await app.write('entries.jsonl', tail);
   await app.write('forged.jsonl', tail.replace('lines', 'tales'));
   const key = (await app.must('ledger', 'key', 'orders')).stdout.trim();
-  await app.write('checkpoint', await readFile(`${app.state.root}/ledger/orders.checkpoint`, 'utf8'));
+  await app.write('checkpoint', (await app.must('ledger', 'checkpoint', 'orders')).stdout);
   const verify = (entries: string): ReturnType<AppFolder['run']> =>
     app.run([
       'ledger',
@@ -93,4 +98,51 @@ async function offline(app: AppFolder, tail: string): Promise<void> {
   const { code, stdout } = await verify('forged.jsonl');
   assert.equal(code, 1);
   assert.match(stdout, /the payload of entry 1 is not the one that was appended/);
+}
+
+/** A service can write its own tables and submit entries, and can change nothing of the ledger. */
+async function onlySubmits(url: string): Promise<void> {
+  const service = await createConnection(url);
+  for (const sql of [
+    'INSERT INTO orders VALUES (1)',
+    'UPDATE orders SET id = 2',
+    'DELETE FROM orders',
+    "INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', 'a', '')",
+    'SELECT e.seq FROM holdfast_ledger_item i JOIN holdfast_ledger_entry e ON e.item = i.id',
+  ])
+    await service.query(sql);
+  for (const sql of [
+    ...ledgerTables.map((table) => `DELETE FROM ${table}`),
+    "UPDATE holdfast_ledger_item SET payload = 'forged'",
+    'UPDATE holdfast_ledger_entry SET salt = NULL',
+    'UPDATE holdfast_ledger_sequencer SET epoch = epoch + 1',
+    "INSERT INTO holdfast_ledger_head VALUES ('forged', 0, 0, 0, '')",
+    "INSERT INTO holdfast_ledger_item (log, entry_key, payload, queued) VALUES ('own', 'b', '', 0)",
+    "REPLACE INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', 'a', 'forged')",
+    "INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', 'a', '') ON DUPLICATE KEY UPDATE payload = 'forged'",
+  ])
+    await assert.rejects(service.query(sql), /command denied/, sql);
+  await service.end();
+}
+
+/** The database loses the second entry of `orders`, as after a restore. */
+async function continuesUnderNewOrigin(app: AppFolder): Promise<void> {
+  const migrator = await createConnection(
+    (await app.must('database', 'url', '--login', 'migrator')).stdout.trim(),
+  );
+  const { origin } = parseCheckpoint(await readFile(`${app.path}/checkpoint`, 'utf8'));
+  const { root } = parseCheckpoint((await app.must('ledger', 'checkpoint', 'orders', '--size', '1')).stdout);
+  await migrator.query("DELETE FROM holdfast_ledger_entry WHERE log = 'orders' AND seq = 2");
+  await migrator.query("DELETE FROM holdfast_ledger_item WHERE entry_key = 'second'");
+  await migrator.query("UPDATE holdfast_ledger_head SET size = 1, frontier = ? WHERE log = 'orders'", [root]);
+  await migrator.end();
+
+  const asked = await app.run(['ledger', 'new-origin']);
+  assert.deepEqual([asked.code, /receipt 2 is lost/.test(asked.stdout)], [2, true], asked.stderr);
+  const verified = await app.run(['ledger', 'verify', 'orders']);
+  assert.equal(verified.code, 1);
+  assert.match(verified.stdout, /it has 1 entries, and had 2 when its checkpoint was signed/);
+  await app.must('ledger', 'new-origin', '--yes');
+  const after = parseCheckpoint((await app.must('ledger', 'checkpoint', 'orders')).stdout);
+  assert.deepEqual([after.size, after.origin === origin], [1, false]);
 }

@@ -1,10 +1,12 @@
 /** The ledger of an application on a cluster, asked through the API server, which not everybody may do. */
 import { UserError } from '../../app/failure.ts';
+import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
 import { TOKEN_HEADER } from '../../ledger/service/forward.ts';
 import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
 import { parseObject } from '../../platform/kubernetes/api/kube-error.ts';
 import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { clusterCheckpoints } from '../../platform/kubernetes/ledger-checkpoints.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
 import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
@@ -34,6 +36,12 @@ export async function clusterLedger(options: CommonOptions, context: VerbContext
 /** What its checkpoints are signed with. @throws UserError when the application has no ledger */
 export async function clusterSeed(options: CommonOptions, context: VerbContext): Promise<string> {
   return (await find(options, context)).secret('key');
+}
+
+/** @throws UserError when the application has no ledger */
+export async function keptOnCluster(options: CommonOptions, context: VerbContext): Promise<CheckpointStore> {
+  const { client, service } = await find(options, context);
+  return clusterCheckpoints(client, service);
 }
 
 async function find(options: CommonOptions, context: VerbContext): Promise<Found> {

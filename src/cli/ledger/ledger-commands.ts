@@ -1,6 +1,7 @@
 /** The verbs of `ledger`, as they are written on the command line. */
 import { InvalidArgumentError, type Command } from 'commander';
 import type { LedgerAppendOptions, LedgerProveOptions, LedgerTailOptions } from './ledger.ts';
+import type { NewOriginOptions } from './ledger-new-origin.ts';
 import type { LedgerVerifyOptions } from './ledger-verify.ts';
 import type { AddVerb, CommonOptions } from '../verb.ts';
 
@@ -36,6 +37,14 @@ export function addLedger(ledger: Command, addVerb: AddVerb, onCluster: (command
     .argument('<log>', LOG)
     .argument('<entry>', ENTRY)
     .option('--size <number>', 'the proof is about the log with so many entries (default: all)', entryNumber);
+  add<LedgerProveOptions>(
+    'checkpoint',
+    'print the signed size and root of a log, for a witness or for `ledger verify`',
+    async (c, o, [log = '']) => (await import('./ledger.ts')).ledgerCheckpoint(log, o, c),
+    ledger,
+  )
+    .argument('<log>', LOG)
+    .option('--size <number>', 'sign the log with so many entries (default: all)', entryNumber);
   add<LedgerVerifyOptions>(
     'verify',
     'check a whole log by its entries and the public key; exits 1 when it is not what was signed',
@@ -57,12 +66,20 @@ export function addLedger(ledger: Command, addVerb: AddVerb, onCluster: (command
   ).argument('<log>', LOG);
   add<CommonOptions>(
     'erase',
-    'take the payload of an entry away for good; its number and every proof stay',
+    'erase the payload of an entry; its number and every proof stay',
     async (c, o, [log = '', seq = '']) => (await import('./ledger.ts')).ledgerErase(log, seq, o, c),
     ledger,
   )
     .argument('<log>', LOG)
     .argument('<entry>', ENTRY);
+  add<NewOriginOptions>(
+    'new-origin',
+    'name the lost receipts of logs that were shortened or changed, and let the logs continue under a new origin',
+    async (c, o, logs) => (await import('./ledger-new-origin.ts')).ledgerNewOrigin(logs, o, c),
+    ledger,
+  )
+    .argument('[logs...]', 'the names of the logs (default: those that were shortened or changed)')
+    .option('--yes', 'give up those receipts; without it nothing is changed');
   addVerb<CommonOptions>(
     'serve',
     'run a process of the ledger; holdfast up starts it',

@@ -1,5 +1,7 @@
 /** Which ledger a verb is about, and which key has signed its checkpoints. */
 import { UserError } from '../../app/failure.ts';
+import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
+import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
 import { readIfThere } from '../../platform/json-file.ts';
 import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
@@ -15,9 +17,24 @@ export async function ledgerOf(options: CommonOptions, context: VerbContext): Pr
     const { clusterLedger } = await import('./cluster-ledger.ts');
     return clusterLedger(options, context);
   }
-  const given = context.env['LEDGER_URL'];
-  if (options.app === undefined && given !== undefined && given !== '') return new Ledger({ url: given });
-  return new Ledger({ url: await machineUrl(options, context) });
+  return new Ledger({ url: givenUrl(options, context) ?? (await machineUrl(options, context)) });
+}
+
+/** Where that ledger keeps its checkpoints. Undefined for the ledger of LEDGER_URL, which may run anywhere. */
+export async function checkpointsOf(
+  options: CommonOptions,
+  context: VerbContext,
+): Promise<CheckpointStore | undefined> {
+  if (options.context !== undefined) {
+    const { keptOnCluster } = await import('./cluster-ledger.ts');
+    return keptOnCluster(options, context);
+  }
+  if (givenUrl(options, context) !== undefined) return undefined;
+  return checkpointFolder(ledgerFiles((await placeOf(options, context)).state).checkpoints);
+}
+
+function givenUrl({ app }: CommonOptions, { env }: VerbContext): string | undefined {
+  return app === undefined && env['LEDGER_URL'] !== '' ? env['LEDGER_URL'] : undefined;
 }
 
 async function machineUrl(options: CommonOptions, context: VerbContext): Promise<string> {

@@ -1,7 +1,7 @@
 /** `ledger serve`: a process of the ledger, on a machine or in a pod. */
 import { UserError } from '../../app/failure.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
-import type { CheckpointStore } from '../../ledger/guard.ts';
+import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { ledgerSettings } from '../../ledger/service/ledger-settings.ts';
 import { runLedger } from '../../ledger/service/run-ledger.ts';
 import { print } from '../output.ts';
@@ -19,8 +19,8 @@ export async function ledgerServe(_options: CommonOptions, context: VerbContext)
 async function checkpointsIn({ env }: VerbContext): Promise<CheckpointStore> {
   const { HOLDFAST_LEDGER_CHECKPOINTS: folder, HOLDFAST_LEDGER_CONFIG_MAP: map } = env;
   if (map !== undefined) {
-    const { clusterCheckpoints } = await import('../../platform/kubernetes/ledger-checkpoints.ts');
-    return clusterCheckpoints(env, map);
+    const { podCheckpoints } = await import('../../platform/kubernetes/ledger-checkpoints.ts');
+    return podCheckpoints(env, map);
   }
   if (folder !== undefined) return checkpointFolder(folder);
   throw new UserError('HOLDFAST_LEDGER_CHECKPOINTS is missing: the folder where checkpoints are kept');

@@ -1,15 +1,23 @@
-/** `ledger verify`: checks a whole log, by its entries and the public key alone. */
+/** `ledger verify` checks a whole log by its entries, its checkpoints and the public key. */
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { createInterface } from 'node:readline';
-import { UserError } from '../../app/failure.ts';
+import { messageOf, UserError } from '../../app/failure.ts';
+import { fileText } from '../../app/file-text.ts';
 import { counted } from '../../app/words.ts';
-import { openCheckpoint, parseCheckpoint, signingKey, verifierKey } from '../../ledger/checkpoint.ts';
+import {
+  openCheckpoint,
+  parseCheckpoint,
+  signingKey,
+  verifierKey,
+  type Checkpoint,
+} from '../../ledger/checkpoint.ts';
+import { LedgerRefusedError } from '../../ledger/client/ledger-error.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
-import type { Entry } from '../../ledger/entry.ts';
+import { readExport } from '../../ledger/exported-log.ts';
 import { LogCheck } from '../../ledger/log-check.ts';
+import { isOriginOf } from '../../ledger/origin.ts';
 import { asUserError } from './ledger.ts';
-import { ledgerOf, seedOf } from './ledger-place.ts';
+import { checkpointsOf, ledgerOf, seedOf } from './ledger-place.ts';
 import { EXIT_FAILED, print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
@@ -19,74 +27,130 @@ export interface LedgerVerifyOptions extends CommonOptions {
   readonly entries?: string;
 }
 
+interface Call {
+  readonly log: string;
+  readonly options: LedgerVerifyOptions;
+  readonly context: VerbContext;
+}
+
 /** @returns 0 when the log is whole and unchanged, 1 when it is not */
 export async function ledgerVerify(
   log: string,
   options: LedgerVerifyOptions,
   context: VerbContext,
 ): Promise<number> {
-  const { entries, checkpoint: files = [] } = options;
-  const kept = await Promise.all(files.map((file) => textOf(file)));
-  if (entries !== undefined && kept.length === 0)
-    throw new UserError('--entries needs the checkpoint of the log, too: --checkpoint FILE');
-  const ledger = entries === undefined ? await ledgerOf(options, context) : undefined;
-  const latest = ledger === undefined ? [] : [await ledger.checkpoint(log).catch(asUserError)];
-  const notes = [...kept, ...latest];
-  const verifier = await verifierFor(notes[0] ?? '', log, { options, context });
-  const checkpoints = notes.map((note) => openCheckpoint(note, verifier));
-  const check = new LogCheck(checkpoints);
-  const size = Math.max(...checkpoints.map((checkpoint) => checkpoint.size));
-  for await (const page of pages(log, ledger, entries)) {
-    check.add(page.slice(0, size - check.size));
-    if (check.size >= size) break;
-  }
+  const call = { log, options, context };
+  const given = await Promise.all((options.checkpoint ?? []).map(textOf));
+  const { entries } = options;
+  const check = await (entries === undefined ? checkLedger(given, call) : checkFile(entries, given, call));
   check.finish();
-  return report(log, check, { options, context });
+  return report(check, call);
 }
 
-interface Call {
-  readonly options: LedgerVerifyOptions;
-  readonly context: VerbContext;
+async function checkFile(file: string, notes: readonly string[], call: Call): Promise<LogCheck> {
+  if (notes.length === 0)
+    throw new UserError(
+      '--entries needs a checkpoint of the log, too: --checkpoint FILE; `holdfast ledger checkpoint` prints one',
+    );
+  const check = new LogCheck(await opened(notes, call));
+  await readExport(createReadStream(file), check).catch((cause: unknown) => {
+    throw new UserError(`${file} cannot be read`, { cause });
+  });
+  return check;
 }
 
-function report(log: string, { problems, size }: LogCheck, { options, context }: Call): number {
+async function checkLedger(given: readonly string[], call: Call): Promise<LogCheck> {
+  const ledger = await ledgerOf(call.options, call.context);
+  const notes = [...given, ...(await keptNotes(call))];
+  let refusal: string | undefined;
+  try {
+    notes.push(await ledger.checkpoint(call.log));
+  } catch (error) {
+    // A ledger that has halted, or that has lost a log with a checkpoint, is a finding and not a mistake of the caller.
+    const status = error instanceof LedgerRefusedError ? error.cause : undefined;
+    if (status !== 409 && (status !== 404 || notes.length === 0)) asUserError(error);
+    refusal = `the ledger does not sign it: ${messageOf(error)}`;
+  }
+  const check = new LogCheck(await opened(notes, call));
+  if (refusal !== undefined) check.note(refusal);
+  await readLog(ledger, call.log, check);
+  return check;
+}
+
+/** The checkpoint that is kept outside the database is read directly, so that the ledger can't withhold it. */
+async function keptNotes({ log, options, context }: Call): Promise<string[]> {
+  try {
+    const note = (await (await checkpointsOf(options, context))?.load())?.get(log);
+    return note === undefined ? [] : [note];
+  } catch (error) {
+    print(context, `warning: the kept checkpoint is not compared: ${messageOf(error)}`, 'stderr');
+    return [];
+  }
+}
+
+/** Entries that were appended after the latest checkpoint are left out. */
+async function readLog(ledger: Ledger, log: string, check: LogCheck): Promise<void> {
+  while (check.size < check.signedSize) {
+    const page = await ledger.read(log, check.size + 1);
+    if (page.length === 0) return;
+    check.add(page.slice(0, check.signedSize - check.size));
+  }
+}
+
+function report(check: LogCheck, { log, options, context }: Call): number {
+  const { problems, erased } = check;
   const isWhole = problems.length === 0;
-  if (options.json === true) printJson(context, { log, size, isWhole, problems });
-  else if (isWhole)
-    print(context, `The log ${log} is whole and unchanged: ${counted(size, 'entry', 'entries')}.`);
-  else print(context, [`The log ${log} is not what was signed:`, ...problems].join('\n  '));
+  const size = Math.min(check.size, check.signedSize);
+  const unsigned = check.size - size;
+  if (options.json === true) printJson(context, { log, size, isWhole, problems, erased, unsigned });
+  else if (isWhole) print(context, verdict(log, { size, erased, unsigned }));
+  else print(context, [`The log ${log} fails the verification:`, ...problems].join('\n  '));
   return isWhole ? 0 : EXIT_FAILED;
 }
 
-async function* pages(log: string, ledger: Ledger | undefined, file = ''): AsyncGenerator<Entry[]> {
-  if (ledger === undefined) {
-    for await (const line of createInterface({ input: createReadStream(file) }))
-      yield [JSON.parse(line) as Entry];
-    return;
-  }
-  for (let from = 1; ;) {
-    const page = await ledger.read(log, from);
-    if (page.length === 0) return;
-    yield page;
-    from += page.length;
-  }
+function verdict(
+  log: string,
+  { size, erased, unsigned }: Record<'size' | 'erased' | 'unsigned', number>,
+): string {
+  const entries = (count: number): string => counted(count, 'entry', 'entries');
+  return [
+    unsigned === 0
+      ? `The log ${log} is whole and unchanged: ${entries(size)}.`
+      : `The log ${log} is unchanged up to entry ${size}. Not verified: ${entries(unsigned)} after it, which no checkpoint covers.`,
+    ...(erased === 0 ? [] : [`Erased: the payload of ${entries(erased)}.`]),
+  ].join('\n');
 }
 
-/** The key that is named, or the application's own: never one that the log itself tells. */
-async function verifierFor(note: string, log: string, { options, context }: Call): Promise<string> {
+/** Checks the signatures with the key that is named, or with the application's own, but never with one that the ledger tells. */
+async function opened(notes: readonly string[], call: Call): Promise<Checkpoint[]> {
+  if (notes.length === 0) return [];
+  const keyOf = await publicKeys(call);
+  return notes.map((note) => {
+    const { origin } = parseCheckpoint(note);
+    if (isOriginOf(origin, call.log)) return openCheckpoint(note, keyOf(origin));
+    throw new UserError(`the checkpoint is about ${origin}, not about the log ${call.log}`);
+  });
+}
+
+async function publicKeys({ options, context }: Call): Promise<(origin: string) => string> {
   const { publicKey } = options;
-  if (publicKey !== undefined) return publicKey.includes('+') ? publicKey : textOf(publicKey);
+  if (publicKey !== undefined) {
+    const key = publicKey.includes('+') ? publicKey : await textOf(publicKey);
+    return () => key;
+  }
   const seed = await seedOf(options, context);
-  const { origin } = parseCheckpoint(note);
-  if (seed === undefined || !origin.endsWith(`/${log}`))
-    throw new UserError(
-      'which key has signed the log? Name it with --public-key; `holdfast ledger key` prints it',
-    );
-  return verifierKey(origin, signingKey(seed));
+  if (seed !== undefined) return (origin) => verifierKey(origin, signingKey(seed));
+  throw new UserError(
+    'which key has signed the log? Name it with --public-key; `holdfast ledger key` prints it',
+  );
 }
 
+/** Neither a checkpoint nor a key has a carriage return, so one can only come from the way the file was saved. */
 async function textOf(file: string): Promise<string> {
-  return readFile(file, 'utf8').catch((cause: unknown) => {
+  const content = await readFile(file).catch((cause: unknown) => {
     throw new UserError(`${file} cannot be read`, { cause });
   });
+  const text = fileText(content);
+  if (text === undefined) throw new UserError(`${file} is neither UTF-8 nor UTF-16 with a byte order mark`);
+  return `${text.replaceAll('\r\n', '\n').trimEnd()}\n`;
 }

@@ -1,10 +1,12 @@
-/** `ledger append`, `tail`, `prove`, `erase`: the application's logs from the command line. */
-import { text as readText } from 'node:stream/consumers';
-import { UserError } from '../../app/failure.ts';
+/** `ledger append`, `tail`, `prove`, `checkpoint`, `key`, `erase`: the application's logs from the command line. */
+import { isUtf8 } from 'node:buffer';
+import { OperationError, UserError } from '../../app/failure.ts';
 import { printable } from '../../app/words.ts';
+import { parseCheckpoint } from '../../ledger/checkpoint.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
 import { LedgerConflictError, LedgerRefusedError } from '../../ledger/client/ledger-error.ts';
 import type { Entry } from '../../ledger/entry.ts';
+import { MOST_PAYLOAD_BYTES } from '../../ledger/limits.ts';
 import { ledgerOf } from './ledger-place.ts';
 import { print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
@@ -31,10 +33,29 @@ export async function ledgerAppend(
   { key, ...options }: LedgerAppendOptions,
   context: VerbContext,
 ): Promise<number> {
+  // Node has already replaced the bytes of an argument that are not UTF-8, so two such keys could become the same.
+  if (key.includes('\uFFFD'))
+    throw new UserError('--key is not UTF-8, or holds U+FFFD; convert it, for example with iconv');
   const ledger = await ledgerOf(options, context);
-  const payload = await readText(process.stdin);
+  const payload = await payloadOf(process.stdin);
   printJson(context, await ledger.append(log, { key, payload }).catch(asUserError));
   return 0;
+}
+
+/** A byte order mark is part of the payload, like every other byte. @throws UserError */
+export async function payloadOf(input: AsyncIterable<Buffer>): Promise<string> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of input) {
+    bytes = Buffer.concat([bytes, chunk]);
+    if (bytes.length > MOST_PAYLOAD_BYTES)
+      throw new UserError(
+        `the payload on standard input has more than ${MOST_PAYLOAD_BYTES} bytes; split it, or append its hash`,
+      );
+  }
+  if (isUtf8(bytes)) return bytes.toString('utf8');
+  throw new UserError(
+    'the payload on standard input is not UTF-8; convert it (iconv -f latin1 -t utf-8), or keep its bytes with base64',
+  );
 }
 
 export async function ledgerTail(
@@ -88,9 +109,25 @@ export async function ledgerProve(
   return 0;
 }
 
+export async function ledgerCheckpoint(
+  log: string,
+  { size, ...options }: LedgerProveOptions,
+  context: VerbContext,
+): Promise<number> {
+  const ledger = await ledgerOf(options, context);
+  const checkpoint = await ledger.checkpoint(log, size).catch(asUserError);
+  const { origin, size: signed, root } = parseCheckpoint(checkpoint);
+  if (options.json === true)
+    printJson(context, { log, origin, size: signed, root: root.toString('base64'), checkpoint });
+  else context.stdout.write(checkpoint);
+  return 0;
+}
+
 export async function ledgerKey(log: string, options: CommonOptions, context: VerbContext): Promise<number> {
   const ledger = await ledgerOf(options, context);
   const { publicKey } = await ledger.state(log).catch(asUserError);
+  // The ledger says why it does not sign a log that has no key.
+  if (!publicKey) await ledger.checkpoint(log).catch(asUserError);
   if (options.json === true) printJson(context, { log, publicKey });
   else print(context, publicKey);
   return 0;
@@ -105,7 +142,11 @@ export async function ledgerErase(
   const ledger = await ledgerOf(options, context);
   const entry = await ledger.erase(log, numberOf(seq)).catch(asUserError);
   if (options.json === true) printJson(context, entry);
-  else print(context, `The payload of entry ${entry.seq} is gone; its number, time and hash stay.`);
+  else
+    print(
+      context,
+      `The payload of entry ${entry.seq} is erased; its number, time and hash stay. Copies remain for a time, such as in binary logs: see docs/ledger.md.`,
+    );
   return 0;
 }
 
@@ -114,8 +155,9 @@ function numberOf(text: string): number {
   throw new UserError(`an entry has a number from 1 on, not ${JSON.stringify(text)}`);
 }
 
-/** What the ledger refuses is for whoever has asked. */
+/** What the ledger refuses is the caller's mistake, unless the reason is that a log was changed. */
 export function asUserError(error: unknown): never {
+  if (error instanceof LedgerRefusedError && error.cause === 409) throw new OperationError(error.message);
   const isTheirs = error instanceof LedgerRefusedError || error instanceof LedgerConflictError;
   throw isTheirs ? new UserError(error.message, { cause: error }) : error;
 }

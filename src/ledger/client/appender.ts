@@ -1,13 +1,8 @@
 /** Appends to one log. What is appended while a request is on its way goes with the next one, all together. */
 import type { Receipt } from '../entry.ts';
-import { LedgerConflictError, LedgerUnavailableError } from './ledger-error.ts';
+import { parseNewEntry, type NewEntry } from '../new-entry.ts';
+import { LedgerConflictError, LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
 import type { LedgerRequests } from './ledger-requests.ts';
-
-export interface NewEntry {
-  /** Names the entry in its log for ever. */
-  readonly key: string;
-  readonly payload: string;
-}
 
 type Result = Receipt & { readonly status: number; readonly error?: string };
 
@@ -36,7 +31,10 @@ export class Appender {
     this.#path = `/logs/${encodeURIComponent(log)}/batch`;
   }
 
-  append(entry: NewEntry): Promise<Receipt> {
+  append(given: NewEntry): Promise<Receipt> {
+    // An entry that can't be sent must not fail the request that it would share with others.
+    const entry = parseNewEntry(given);
+    if ('error' in entry) return Promise.reject(new LedgerRefusedError(entry.error, { cause: entry.status }));
     const end = Date.now() + this.#requests.timeout;
     const pending = { entry, end, ...Promise.withResolvers<Receipt>() };
     this.#add(pending);
@@ -70,14 +68,16 @@ export class Appender {
   }
 
   #settle(one: Pending, result: Result | undefined): void {
-    if (result?.status === 200) {
-      const { status: _, ...receipt } = result;
-      one.resolve(receipt);
-    } else if (result?.status === 409) {
-      one.reject(new LedgerConflictError(`${one.entry.key}: ${result.error}`));
-    } else if (Date.now() > one.end) {
-      one.reject(new LedgerUnavailableError(`${one.entry.key}: ${result?.error}`));
-    } else setTimeout(() => this.#add(one), PAUSE);
+    const { status, error, ...receipt } = result ?? {
+      status: 503,
+      error: 'the response has no result for it',
+    };
+    const message = `${one.entry.key}: ${error}`;
+    if (status === 200) one.resolve(receipt as Receipt);
+    else if (status === 409) one.reject(new LedgerConflictError(message));
+    else if (status < 500) one.reject(new LedgerRefusedError(message, { cause: status }));
+    else if (Date.now() > one.end) one.reject(new LedgerUnavailableError(message));
+    else setTimeout(() => this.#add(one), PAUSE);
   }
 
   #add(one: Pending): void {

@@ -12,3 +12,8 @@ export class LedgerRefusedError extends Error {
 export class LedgerUnavailableError extends Error {
   override readonly name = 'LedgerUnavailableError';
 }
+
+/** A checkpoint or a proof does not hold. */
+export class LedgerProofError extends Error {
+  override readonly name = 'LedgerProofError';
+}

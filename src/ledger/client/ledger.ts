@@ -1,9 +1,12 @@
 /** The application's ledger, for a service in TypeScript or JavaScript. Others use the same HTTP, see docs/ledger.md. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Entry, Receipt } from '../entry.ts';
-import { Appender, type NewEntry } from './appender.ts';
+import type { Divergence } from '../divergence.ts';
+import type { NewEntry } from '../new-entry.ts';
+import { Appender } from './appender.ts';
 import { LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
 import { LedgerRequests } from './ledger-requests.ts';
+import type { ConsistencyProof, InclusionProof } from './proofs.ts';
 import { readEvents } from './read-events.ts';
 import { sendByHttp, type Send } from './send.ts';
 
@@ -16,20 +19,12 @@ export interface LedgerOptions {
   readonly fetch?: Send;
 }
 
-/** That an entry is in the log, to be checked without the ledger. Hashes are in base64. */
-export interface InclusionProof {
-  readonly receipt: Receipt;
-  readonly path: readonly string[];
-  /** Size and root of the log, signed. */
-  readonly checkpoint: string;
-}
-
 export interface LogState {
   readonly log: string;
   readonly size: number;
   /** Of its last entry. */
   readonly time: string;
-  /** By which its checkpoints are checked. */
+  /** The key that checks its checkpoints. It is missing only for a log that has none, see the limits in docs/ledger.md. */
   readonly publicKey: string;
 }
 
@@ -114,6 +109,18 @@ export class Ledger {
   async prove(log: string, seq: number, size?: number): Promise<InclusionProof> {
     const about = size === undefined ? '' : `&size=${size}`;
     return this.#requests.ask({ path: pathOf(log, `/proof?seq=${seq}${about}`) });
+  }
+
+  /** Proves that the log with `size` entries, by default all, starts with the log as it was with `from` entries. */
+  async consistency(log: string, from: number, size?: number): Promise<ConsistencyProof> {
+    const about = size === undefined ? '' : `&size=${size}`;
+    return this.#requests.ask({ path: pathOf(log, `/consistency?from=${from}${about}`) });
+  }
+
+  /** Makes the ledger compare every log with its kept checkpoint now, and returns the logs that do not continue theirs. */
+  async check(): Promise<Divergence[]> {
+    return (await this.#requests.ask<{ diverged: Divergence[] }>({ path: '/check', method: 'POST' }))
+      .diverged;
   }
 
   async checkpoint(log: string, size?: number): Promise<string> {

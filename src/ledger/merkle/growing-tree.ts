@@ -57,6 +57,15 @@ export function edgeNode(
   return frontier[position.toString(2).replaceAll('0', '').length];
 }
 
+/** With other hashes at its edge a tree could have the right root and still grow into another log. */
+export function isWellFormed({ size, frontier }: GrowingTree): boolean {
+  return frontier.length === size.toString(2).replaceAll('0', '').length;
+}
+
+export function isSameTree(one: GrowingTree, other: GrowingTree): boolean {
+  return one.size === other.size && encodeFrontier(one).equals(encodeFrontier(other));
+}
+
 export function treeRoot({ frontier }: GrowingTree): Buffer {
   return rootOf(frontier);
 }

@@ -13,6 +13,8 @@ export type Outcome =
   | { readonly kind: 'numbered'; readonly receipt: Receipt }
   /** The key has another payload. */
   | { readonly kind: 'conflict' }
+  /** It would start a log for whose checkpoint there is no room. */
+  | { readonly kind: 'too-many-logs' }
   /** A transaction that is still open has submitted the same key. */
   | { readonly kind: 'busy' }
   /** Another process numbers entries now. It may be in the database already. */

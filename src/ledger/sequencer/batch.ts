@@ -9,7 +9,7 @@
 import { randomBytes } from 'node:crypto';
 import { OperationError } from '../../app/failure.ts';
 import { SALT_BYTES } from '../entry.ts';
-import { decodeTree } from '../merkle/growing-tree.ts';
+import { decodeTree, EMPTY_TREE, type GrowingTree } from '../merkle/growing-tree.ts';
 import { entryTable, headTable, itemTable, sequencerTable } from '../table-names.ts';
 import type { Outcome, Waiting } from './append-queue.ts';
 import { findSubmitted, judge, keyOf, type Found } from './find-submitted.ts';
@@ -51,13 +51,19 @@ interface Submitted extends Content {
   readonly isNumbered: boolean;
 }
 
+/** Whether a tree that was read from the database is the one that was compared with the log's checkpoint. */
+export type TreeCheck = (log: string, tree: GrowingTree) => boolean;
+
 export class BatchWriter {
   readonly #session: Statements;
   /** As this sequencer has left them; nobody else writes them while the epoch is its own. */
   readonly #heads = new Map<string, Head>();
 
-  constructor(session: Statements) {
+  readonly #isTrusted: TreeCheck;
+
+  constructor(session: Statements, isTrusted: TreeCheck = () => true) {
     this.#session = session;
+    this.#isTrusted = isTrusted;
   }
 
   /**
@@ -120,6 +126,9 @@ export class BatchWriter {
         time: Number(time),
         tree: decodeTree(Number(size), bufferOf(frontier)),
       });
+    const changed = unknown.find((log) => !this.#isTrusted(log, this.#heads.get(log)?.tree ?? EMPTY_TREE));
+    if (changed !== undefined)
+      throw new HeadMoved(`the log ${changed} was written by somebody else than its sequencer`);
   }
 
   async #insert(fresh: readonly Content[]): Promise<number[]> {

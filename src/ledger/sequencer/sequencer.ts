@@ -4,7 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../app/failure.ts';
-import { LogChanged, type LogGuard } from '../guard.ts';
+import { followTables } from '../../database/follow-tables.ts';
+import { LogChanged } from '../divergence.ts';
+import type { LogGuard } from '../guard.ts';
 import type { LogReader } from '../log-reader.ts';
 import { makeTables } from '../schema.ts';
 import { itemTable } from '../table-names.ts';
@@ -69,16 +71,23 @@ export class Sequencer {
   }
 
   async #serve(signal: AbortSignal): Promise<void> {
-    const { url, holder, onState } = this.#parts;
+    const { url, holder, guard, onState } = this.#parts;
     const session = await LedgerSession.open(url);
     try {
-      if (!this.#hasTables) await makeTables(session.connection);
+      if (!this.#hasTables) {
+        await makeTables(session.connection);
+        // On a machine the services start as soon as the ledger leads, and must not get to change its tables.
+        await followTables(url);
+      }
       this.#hasTables = true;
       const lease = await takeLease(session, holder);
       if ('heldAt' in lease) return onState({ state: 'standby', leader: lease.heldAt });
-      await this.#check(session, lease);
-      onState({ state: 'leading' });
-      await this.#lead(session, lease, signal);
+      do {
+        await this.#check(session, lease);
+        onState({ state: 'leading' });
+      } while (await this.#lead(session, lease, signal));
+      // The next leader starts from the stored checkpoints.
+      await guard.save().catch(() => undefined);
       await giveLeaseUp(session, lease);
     } finally {
       session.close();
@@ -96,25 +105,33 @@ export class Sequencer {
     }
   }
 
-  async #lead(session: LedgerSession, lease: Lease, signal: AbortSignal): Promise<void> {
-    const { queue, clock } = this.#parts;
-    const writer = new BatchWriter(session);
-    let [renewedAt, busyAt] = [clock(), 0];
+  /** @returns whether it goes on leading after another check */
+  async #lead(session: LedgerSession, lease: Lease, signal: AbortSignal): Promise<boolean> {
+    const { queue, guard, clock } = this.#parts;
+    const writer = new BatchWriter(session, (log, tree) => guard.trusts(log, tree));
+    let [renewedAt, busyAt] = [0, 0];
     while (!signal.aborted) {
       if (clock() - renewedAt > RENEW_EVERY) {
-        if (!(await renewLease(session, lease))) return;
+        if (!(await renewLease(session, lease))) return false;
         renewedAt = clock();
       }
       const isDue = queue.length > 0 || (await isSubmitted(session));
       if (isDue) busyAt = clock();
       const hasWritten = isDue && (await this.#number(session, writer, lease));
       if (!hasWritten) await queue.next(clock() - busyAt < BUSY_FOR ? LOOK_AGAIN : LOOK_AT_REST);
+      if (guard.isCheckDue) return true;
     }
+    return false;
   }
 
   /** @returns whether a log has grown */
   async #number(session: LedgerSession, writer: BatchWriter, { epoch }: Lease): Promise<boolean> {
-    const waiting = this.#parts.queue.take(MOST_AT_ONCE);
+    const { queue, guard } = this.#parts;
+    const waiting = queue.take(MOST_AT_ONCE).filter((one) => {
+      if (guard.admit(one.log)) return true;
+      one.settle({ kind: 'too-many-logs' });
+      return false;
+    });
     const left = new Set(waiting);
     const round = { session, writer, left, hasWritten: false };
     try {
@@ -125,7 +142,7 @@ export class Sequencer {
       for (const one of left) one.mayBeThere = true;
       throw error;
     } finally {
-      this.#parts.queue.putBack([...left]);
+      queue.putBack([...left]);
     }
   }
 

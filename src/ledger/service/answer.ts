@@ -21,3 +21,7 @@ export class Refused extends Error {
 export function later(status: 429 | 503, error: string): Refused {
   return new Refused(status, error, { 'retry-after': '1' });
 }
+
+export function noSuchLog(log: string): Refused {
+  return new Refused(404, `there is no log ${log} yet; it begins with its first entry`);
+}

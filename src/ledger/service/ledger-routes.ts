@@ -1,21 +1,22 @@
 /** What clients can ask of the ledger, apart from following a log. */
-import type { KeyObject } from 'node:crypto';
-import { signCheckpoint, verifierKey } from '../checkpoint.ts';
+import { LogChanged } from '../divergence.ts';
 import type { Receipt } from '../entry.ts';
-import { receiptOf, rootOfHead, type LogHead, type LogReader } from '../log-reader.ts';
+import { CheckpointNotKept, type LogGuard } from '../guard.ts';
+import type { LogReader } from '../log-reader.ts';
+import type { Rejection } from '../new-entry.ts';
 import { QueueFull, type AppendQueue, type Outcome, type Submission } from '../sequencer/append-queue.ts';
-import { later, Refused, type Answer } from './answer.ts';
+import type { SequencerState } from '../sequencer/sequencer.ts';
+import { later, noSuchLog, Refused, type Answer } from './answer.ts';
 import type { News } from './news.ts';
+import { Prover, type LogView } from './prover.ts';
 import { logNamed, submissionOf, submissionsOf } from './submissions.ts';
 
 export interface RouteParts {
   readonly queue: AppendQueue;
   readonly reader: LogReader;
   readonly news: News;
-  readonly key: KeyObject;
-  readonly origin: (log: string) => string;
-  /** Why nothing can be appended just now. */
-  readonly obstacle: () => string | undefined;
+  readonly guard: LogGuard;
+  readonly state: () => SequencerState;
 }
 
 export interface Asked {
@@ -35,13 +36,28 @@ const MOST_READ = 1_000;
 
 export class LedgerRoutes {
   readonly #parts: RouteParts;
+  readonly #prover: Prover;
 
   constructor(parts: RouteParts) {
     this.#parts = parts;
+    this.#prover = new Prover(parts.reader, parts.guard);
   }
 
   /** @throws Refused */
   async answer(asked: Asked): Promise<Answer> {
+    try {
+      return await (asked.method === 'POST' && asked.path.join('/') === 'check'
+        ? this.#check()
+        : this.#route(asked));
+    } catch (error) {
+      if (error instanceof CheckpointNotKept) throw later(503, error.message);
+      if (!(error instanceof LogChanged)) throw error;
+      void this.#parts.guard.requestCheck();
+      throw new Refused(409, error.message);
+    }
+  }
+
+  async #route(asked: Asked): Promise<Answer> {
     const { method, path } = asked;
     const [root, name, part, about, ...rest] = path;
     if (root !== 'logs' || rest.length > 0) throw nothingHere();
@@ -72,11 +88,11 @@ export class LedgerRoutes {
       case 'GET receipts/*':
         return this.#receipt(log, about, numberIn(query, 'wait') ?? 0);
       case 'GET checkpoint':
-        return { status: 200, body: await this.#checkpoint(await this.#head(log), numberIn(query, 'size')) };
+        return this.#signed(log, query, (view) => this.#prover.checkpoint(view));
       case 'GET proof':
-        return this.#prove(log, query);
+        return this.#signed(log, query, (view) => this.#prover.inclusion(view, numberIn(query, 'seq')));
       case 'GET consistency':
-        return this.#proveConsistency(log, query);
+        return this.#signed(log, query, (view) => this.#prover.consistency(view, numberIn(query, 'from')));
       default:
         throw nothingHere();
     }
@@ -87,44 +103,71 @@ export class LedgerRoutes {
     return { status: 200, body: { logs: logs.map(({ log, size, time }) => ({ log, size, time })) } };
   }
 
+  async #check(): Promise<Answer> {
+    const diverged = await inTime(
+      this.#parts.guard.requestCheck(),
+      'the logs are still being compared; try again',
+    );
+    return { status: 200, body: { diverged } };
+  }
+
   async #about(log: string): Promise<Answer> {
-    const { size, time } = await this.#head(log);
-    const { origin, key } = this.#parts;
-    return { status: 200, body: { log, size, time, publicKey: verifierKey(origin(log), key) } };
+    const { reader, guard, state } = this.#parts;
+    const head = await reader.head(log);
+    if (head === undefined) throw noSuchLog(log);
+    const isHalted = state().state === 'halted';
+    if (!isHalted) await this.#view(log, 1);
+    const publicKey = await (isHalted ? guard.keptPublicKey(log) : guard.publicKey(log));
+    return { status: 200, body: { log, size: head.size, time: head.time, publicKey } };
   }
 
   async #append(submission: Submission): Promise<Answer> {
     const [outcome] = await this.#outcomes([submission]);
-    const { status, ...result } = resultOf(outcome);
+    const { status, ...result } = this.#resultOf(outcome);
     if (status === 503) throw later(status, String(result['error']));
     return { status, body: result };
   }
 
-  async #appendAll(submissions: readonly Submission[]): Promise<Answer> {
-    const outcomes = await this.#outcomes(submissions);
-    return { status: 200, body: { results: outcomes.map(resultOf) } };
+  async #appendAll(entries: readonly (Submission | Rejection)[]): Promise<Answer> {
+    const outcomes = (await this.#outcomes(entries.filter((entry) => 'log' in entry))).values();
+    const results = entries.map((entry) => ('log' in entry ? this.#resultOf(outcomes.next().value) : entry));
+    return { status: 200, body: { results } };
   }
 
   async #outcomes(submissions: readonly Submission[]): Promise<Outcome[]> {
-    const obstacle = this.#parts.obstacle();
-    if (obstacle !== undefined) throw later(503, obstacle);
-    const late = Promise.withResolvers<never>();
-    const timer = setTimeout(
-      () =>
-        late.reject(
-          later(
-            503,
-            'the database is slow or away: it is not known yet whether this was appended; send it again, with the same key',
-          ),
-        ),
-      ANSWER_WITHIN,
-    );
+    const state = this.#parts.state();
+    if (state.state === 'halted') throw later(503, state.problem);
+    if (state.state === 'standby') throw later(503, `another process of the ledger works: ${state.leader}`);
     try {
-      return await Promise.race([Promise.all(this.#parts.queue.add(submissions)), late.promise]);
+      return await inTime(
+        Promise.all(this.#parts.queue.add(submissions)),
+        'the database is slow or away: it is not known yet whether this was appended; send it again, with the same key',
+      );
     } catch (error) {
       throw error instanceof QueueFull ? later(429, error.message) : error;
-    } finally {
-      clearTimeout(timer);
+    }
+  }
+
+  /** Each result of a batch says by itself what has become of its entry. */
+  #resultOf(outcome: Outcome | undefined): { readonly status: number; readonly [key: string]: unknown } {
+    switch (outcome?.kind) {
+      case 'numbered':
+        return { status: 200, ...outcome.receipt };
+      case 'conflict':
+        return { status: 409, error: 'this key has another payload already' };
+      case 'too-many-logs':
+        return {
+          status: 422,
+          error: `this would start a new log, and the ledger has reached its limit of ${this.#parts.guard.mostLogs} logs; append to an existing log`,
+        };
+      case 'elsewhere':
+        return {
+          status: 503,
+          error: 'another process of the ledger works now; send it again, with the same key',
+        };
+      case 'busy':
+      case undefined:
+        return { status: 503, error: 'a transaction that is still open has the same key; send it again' };
     }
   }
 
@@ -161,80 +204,35 @@ export class LedgerRoutes {
     throw new Refused(404, `the log ${log} has no entry with this key yet`);
   }
 
-  async #prove(log: string, query: URLSearchParams): Promise<Answer> {
-    const head = await this.#head(log);
-    const seq = numberIn(query, 'seq') ?? head.size;
-    const size = sizeWithin(head, numberIn(query, 'size'));
-    if (seq < 1 || seq > size)
-      throw new Refused(404, `the log ${log} has no entry ${seq} among its first ${size}`);
-    const proofs = this.#parts.reader.proofs(log, head.tree);
-    const [[entry], path, checkpoint] = await Promise.all([
-      this.#parts.reader.entries(log, seq, 1),
-      proofs.inclusion(seq - 1, size),
-      this.#checkpoint(head, size, proofs),
-    ]);
-    return {
-      status: 200,
-      body: { receipt: entry && receiptOf(log, entry), path: path.map(encoded), checkpoint },
-    };
+  async #signed(
+    log: string,
+    query: URLSearchParams,
+    make: (view: LogView) => Promise<unknown>,
+  ): Promise<Answer> {
+    return { status: 200, body: await make(await this.#view(log, numberIn(query, 'size'))) };
   }
 
-  async #proveConsistency(log: string, query: URLSearchParams): Promise<Answer> {
-    const head = await this.#head(log);
-    const size = sizeWithin(head, numberIn(query, 'size'));
-    const earlier = numberIn(query, 'from') ?? 0;
-    if (earlier > size)
-      throw new Refused(404, `the log ${log} has no ${earlier} entries among its first ${size}`);
-    const proofs = this.#parts.reader.proofs(log, head.tree);
-    const [path, checkpoint] = await Promise.all([
-      proofs.consistency(earlier, size),
-      this.#checkpoint(head, size, proofs),
-    ]);
-    return { status: 200, body: { path: path.map(encoded), checkpoint } };
-  }
-
-  async #checkpoint(
-    head: LogHead,
-    wanted: number | undefined,
-    proofs = this.#parts.reader.proofs(head.log),
-  ): Promise<string> {
-    const size = sizeWithin(head, wanted);
-    const root = size === head.size ? rootOfHead(head) : await proofs.root(size);
-    return signCheckpoint({ origin: this.#parts.origin(head.log), size, root }, this.#parts.key);
-  }
-
-  async #head(log: string): Promise<LogHead> {
-    const head = await this.#parts.reader.head(log);
-    if (head === undefined)
-      throw new Refused(404, `there is no log ${log} yet; it begins with its first entry`);
-    return head;
+  /** Only the process that numbers entries has compared the logs with their checkpoints, so only it signs. */
+  #view(log: string, size: number | undefined): Promise<LogView> {
+    const state = this.#parts.state();
+    if (state.state === 'leading') return this.#prover.view(log, size);
+    if (state.state === 'halted') throw new Refused(409, state.problem);
+    throw later(
+      503,
+      state.state === 'away' ? state.problem : 'the ledger is starting or failing over; try again',
+    );
   }
 }
 
-/** Each result of a batch says by itself what has become of its entry. */
-function resultOf(outcome: Outcome | undefined): {
-  readonly status: number;
-  readonly [key: string]: unknown;
-} {
-  switch (outcome?.kind) {
-    case 'numbered':
-      return { status: 200, ...outcome.receipt };
-    case 'conflict':
-      return { status: 409, error: 'this key has another payload already' };
-    case 'elsewhere':
-      return {
-        status: 503,
-        error: 'another process of the ledger works now; send it again, with the same key',
-      };
-    case 'busy':
-    case undefined:
-      return { status: 503, error: 'a transaction that is still open has the same key; send it again' };
+/** @throws Refused with `lateMessage` when the work takes too long */
+async function inTime<T>(work: Promise<T>, lateMessage: string): Promise<T> {
+  const late = Promise.withResolvers<never>();
+  const timer = setTimeout(() => late.reject(later(503, lateMessage)), ANSWER_WITHIN);
+  try {
+    return await Promise.race([work, late.promise]);
+  } finally {
+    clearTimeout(timer);
   }
-}
-
-function sizeWithin({ log, size }: LogHead, wanted = size): number {
-  if (wanted <= size) return wanted;
-  throw new Refused(404, `the log ${log} has ${size} entries so far, not ${wanted}`);
 }
 
 function nothingHere(): Refused {
@@ -250,8 +248,4 @@ function numberIn(query: URLSearchParams, name: string): number | undefined {
 export function wholeNumber(text: string, what: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
   throw new Refused(400, `${what}: expected a whole number`);
-}
-
-function encoded(hash: Buffer): string {
-  return hash.toString('base64');
 }

@@ -2,6 +2,7 @@
  * The ledger over HTTP. The first part of each path is a secret, which LEDGER_URL has: whoever knows it may write, in any
  * language, without a header. What is asked through others who write paths down has it in a header instead.
  */
+import { isUtf8 } from 'node:buffer';
 import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { messageOf } from '../../app/failure.ts';
@@ -12,7 +13,7 @@ import { forward, isToForward, TOKEN_HEADER } from './forward.ts';
 import { wholeNumber, type LedgerRoutes } from './ledger-routes.ts';
 import { logNamed } from './submissions.ts';
 
-export interface ServerParts extends Pick<Followed, 'reader' | 'news'> {
+export interface ServerParts extends Pick<Followed, 'followers'> {
   readonly routes: LedgerRoutes;
   readonly token: string;
   /** How the sequencer is, for whoever looks after it. */
@@ -48,7 +49,7 @@ async function respond(
   const [, log, what] = path;
   if (log !== undefined && what === 'follow')
     return follow(request, response, { parts, log: logNamed(log), query });
-  const leader = isToForward(request) ? parts.leader() : undefined;
+  const leader = isToForward(request, path) ? parts.leader() : undefined;
   if (leader !== undefined) return forward(request, response, leader);
   const { method = 'GET' } = request;
   send(response, await parts.routes.answer({ method, path, query, body: () => jsonOf(request) }));
@@ -79,7 +80,7 @@ function follow(
     typeof last === 'string'
       ? wholeNumber(last, 'last-event-id') + 1
       : wholeNumber(query.get('from') ?? '1', 'from');
-  return followLog(response, { reader: parts.reader, news: parts.news, log, from }, parts.signal);
+  return followLog(response, { followers: parts.followers, log, from }, parts.signal);
 }
 
 function send(response: ServerResponse, { status, body, headers }: Answer): void {
@@ -108,8 +109,12 @@ async function jsonOf(request: IncomingMessage): Promise<unknown> {
       );
     chunks.push(chunk);
   }
+  const body = Buffer.concat(chunks);
+  // Decoding would replace other bytes with U+FFFD, and two different payloads would get the same receipt.
+  if (!isUtf8(body))
+    throw new Refused(400, 'the body is not UTF-8; convert it, or send such bytes in base64');
   try {
-    return JSON.parse(Buffer.concat(chunks).toString('utf8'));
+    return JSON.parse(body.toString('utf8'));
   } catch {
     throw new Refused(400, 'the body must be JSON');
   }

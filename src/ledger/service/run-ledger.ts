@@ -5,10 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../app/failure.ts';
 import { signingKey } from '../checkpoint.ts';
-import { LogGuard, type CheckpointStore } from '../guard.ts';
+import type { CheckpointStore } from '../checkpoint-store.ts';
+import { LogGuard } from '../guard.ts';
 import { LogReader } from '../log-reader.ts';
 import { AppendQueue } from '../sequencer/append-queue.ts';
 import { Sequencer, type SequencerState } from '../sequencer/sequencer.ts';
+import { Followers } from './followers.ts';
 import { LedgerRoutes } from './ledger-routes.ts';
 import { ledgerServer } from './ledger-server.ts';
 import type { LedgerSettings } from './ledger-settings.ts';
@@ -25,10 +27,9 @@ export async function runLedger(
   signal: AbortSignal,
 ): Promise<void> {
   const { databaseUrl: url, host, port, address, instance, app } = settings;
-  const key = signingKey(settings.seed);
-  const origin = (name: string): string => `${app}/${name}`;
   const [reader, queue, news] = [new LogReader(url), new AppendQueue(), new News()];
-  const guard = new LogGuard(checkpoints, origin, key);
+  const guard = new LogGuard(checkpoints, app, signingKey(settings.seed));
+  const followers = new Followers(reader);
   let state: SequencerState = { state: 'starting' };
   const sequencer = new Sequencer({
     url,
@@ -38,7 +39,10 @@ export async function runLedger(
     guard,
     clock: () => performance.timeOrigin + performance.now(),
     onCommit: (heads) => {
-      for (const { log: name, after } of heads) reader.noteCommitted({ log: name, size: after.tree.size });
+      for (const { log: name, after } of heads) {
+        reader.noteCommitted({ log: name, size: after.tree.size });
+        followers.noteSize(name, after.tree.size);
+      }
       news.tell(heads.map((head) => head.log));
     },
     onState: (next) => {
@@ -48,11 +52,10 @@ export async function runLedger(
       if (next.state === 'standby') queue.sendElsewhere();
     },
   });
-  const routes = new LedgerRoutes({ queue, reader, news, key, origin, obstacle: () => obstacleIn(state) });
+  const routes = new LedgerRoutes({ queue, reader, news, guard, state: () => state });
   const server = ledgerServer({
     routes,
-    reader,
-    news,
+    followers,
     token: settings.token,
     leader: () => (state.state === 'standby' ? state.leader : undefined),
     log,
@@ -63,28 +66,44 @@ export async function runLedger(
   server.keepAliveTimeout = KEEP_ALIVE;
   server.listen(port, host);
   await once(server, 'listening');
-  await Promise.all([sequencer.run(signal), keepCheckpoints(guard, checkpoints.saveEvery, log, signal)]);
+  await Promise.all([
+    sequencer.run(signal),
+    followers.run(signal),
+    keepCheckpoints({ guard, checkpoints, state: () => state, log }, signal),
+  ]);
   await end(server);
   await reader.close();
 }
 
+interface Keeping {
+  readonly guard: LogGuard;
+  readonly checkpoints: CheckpointStore;
+  readonly state: () => SequencerState;
+  readonly log: (text: string) => void;
+}
+
+/** Saves checkpoints and publishes a halt, until the signal is aborted. */
 async function keepCheckpoints(
-  guard: LogGuard,
-  every: number,
-  log: (text: string) => void,
+  { guard, checkpoints, state, log }: Keeping,
   signal: AbortSignal,
 ): Promise<void> {
-  let told = '';
-  const save = async (): Promise<void> => {
-    const problem = await guard.save().then(() => '', messageOf);
-    if (problem !== '' && problem !== told) log(`the checkpoint cannot be kept: ${problem}`);
-    told = problem;
+  let logged = '';
+  let reported: SequencerState | undefined;
+  const update = async (): Promise<void> => {
+    const now = state();
+    const isDecided = now.state === 'halted' || now.state === 'leading';
+    if (isDecided && !isDeepStrictEqual(now, reported))
+      await checkpoints.reportHalt?.(now.state === 'halted' ? now.problem : undefined);
+    reported = now;
+    await guard.save();
   };
   while (!signal.aborted) {
-    await save();
-    await sleep(every, undefined, { signal }).catch(() => undefined);
+    const problem = await update().then(() => '', messageOf);
+    if (problem !== '' && problem !== logged) log(problem);
+    logged = problem;
+    await sleep(checkpoints.saveEveryMs, undefined, { signal }).catch(() => undefined);
   }
-  await save();
+  await guard.save().catch((error: unknown) => log(messageOf(error)));
 }
 
 async function end(server: Server): Promise<void> {
@@ -94,19 +113,6 @@ async function end(server: Server): Promise<void> {
   // Whoever still waits has no outcome to wait for.
   setTimeout(() => server.closeAllConnections(), 500).unref();
   await closed;
-}
-
-function obstacleIn(state: SequencerState): string | undefined {
-  switch (state.state) {
-    case 'halted':
-      return state.problem;
-    case 'standby':
-      return `another process of the ledger works: ${state.leader}`;
-    case 'starting':
-    case 'leading':
-    case 'away':
-      return undefined;
-  }
 }
 
 function describe(state: SequencerState): string {

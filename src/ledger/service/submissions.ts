@@ -1,11 +1,6 @@
 /** Reads what clients want to append. Pure. */
-import {
-  LOG_NAME,
-  MOST_IN_REQUEST,
-  MOST_KEY_CHARACTERS,
-  MOST_LOG_CHARACTERS,
-  MOST_PAYLOAD_BYTES,
-} from '../limits.ts';
+import { LOG_NAME, MOST_IN_REQUEST, MOST_LOG_CHARACTERS } from '../limits.ts';
+import { parseNewEntry, type Rejection } from '../new-entry.ts';
 import type { Submission } from '../sequencer/append-queue.ts';
 import { Refused } from './answer.ts';
 
@@ -18,34 +13,17 @@ export function logNamed(text: string): string {
   );
 }
 
-/** One entry: `{ "key": "...", "payload": "..." }`. @throws Refused */
-export function submissionOf(log: string, value: unknown, where = ''): Submission {
-  const { key, payload } = Object(value) as { readonly key?: unknown; readonly payload?: unknown };
-  if (!isText(key) || key === '' || Array.from(key).length > MOST_KEY_CHARACTERS)
-    throw new Refused(400, `${where}key: expected a text of 1 to ${MOST_KEY_CHARACTERS} characters`);
-  if (!isText(payload))
-    throw new Refused(
-      400,
-      `${where}payload: expected a text; write JSON as a text, too, and bytes in base64`,
-    );
-  const bytes = Buffer.byteLength(payload);
-  if (bytes > MOST_PAYLOAD_BYTES)
-    throw new Refused(
-      413,
-      `${where}payload: it has ${bytes} bytes, and at most ${MOST_PAYLOAD_BYTES} are taken`,
-    );
-  return { log, key, payload };
+/** Reads one entry: `{ "key": "...", "payload": "..." }`. @throws Refused */
+export function submissionOf(log: string, value: unknown): Submission {
+  const entry = parseNewEntry(value);
+  if ('error' in entry) throw new Refused(entry.status, entry.error);
+  return { log, ...entry };
 }
 
-/** Several: `{ "entries": [...] }`. @throws Refused */
-export function submissionsOf(log: string, value: unknown): Submission[] {
+/** Reads `{ "entries": [...] }`. Each entry is judged by itself, because they may be those of different users. @throws Refused */
+export function submissionsOf(log: string, value: unknown): (Submission | Rejection)[] {
   const { entries } = Object(value) as { readonly entries?: unknown };
   if (!Array.isArray(entries) || entries.length === 0 || entries.length > MOST_IN_REQUEST)
     throw new Refused(400, `entries: expected a list of 1 to ${MOST_IN_REQUEST} entries`);
-  return entries.map((entry, index) => submissionOf(log, entry, `entries[${index}].`));
-}
-
-/** Half of a character could not be stored as it is. */
-function isText(value: unknown): value is string {
-  return typeof value === 'string' && value.isWellFormed();
+  return entries.map(parseNewEntry).map((entry) => ('error' in entry ? entry : { log, ...entry }));
 }

@@ -1,30 +1,65 @@
-/** The checkpoints of a ledger in its ConfigMap, outside of the database: a key for each log. */
-import type { CheckpointStore } from '../../ledger/guard.ts';
+/** Keeps the checkpoints of a ledger in its ConfigMap, with a key for each log. */
+import type { CheckpointChange, CheckpointStore } from '../../ledger/checkpoint-store.ts';
+import { MOST_LOGS_ON_A_CLUSTER } from '../../ledger/limits.ts';
 import { inClusterConnection, type Environment } from './api/connection.ts';
 import { KubeClient } from './api/kube-client.ts';
+import { isConflict } from './api/kube-error.ts';
 import { RESOURCE_TYPES } from './api/kube-object.ts';
+import { ANNOTATIONS } from './objects/names.ts';
 import type { ConfigMap } from './observe/kinds.ts';
 
-/** Seldom enough for the API server; ms. */
-const SAVE_EVERY = 5_000;
+/** Both limit the writes to the API server. */
+const SAVE_EVERY_MS = 5_000;
+const SAVE_GAP_MS = 500;
+/** The controller and the other process also change the ConfigMap, which need not concern the same logs. */
+const TRIES = 5;
 
 /** @param name of the ConfigMap, in the pod's own namespace. @throws UserError outside of a pod */
-export async function clusterCheckpoints(env: Environment, name: string): Promise<CheckpointStore> {
+export async function podCheckpoints(env: Environment, name: string): Promise<CheckpointStore> {
   const client = new KubeClient(await inClusterConnection(env), {
     userAgent: 'holdfast-ledger',
     manager: 'holdfast-ledger',
   });
-  const { namespace } = client;
+  return clusterCheckpoints(client, { namespace: client.namespace, name });
+}
+
+export function clusterCheckpoints(
+  client: KubeClient,
+  ref: { readonly namespace: string; readonly name: string },
+): CheckpointStore {
+  const { namespace, name } = ref;
+  const read = async (): Promise<ConfigMap | undefined> => {
+    const fieldSelector = `metadata.name=${name}`;
+    return (await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, { namespace, fieldSelector })).items[0];
+  };
+  const replace = async (changes: readonly CheckpointChange[], tries: number): Promise<boolean> => {
+    const stored = await read();
+    const notes = notesIn(stored);
+    if (changes.some(({ log, before }) => notes.get(log) !== before)) return false;
+    const metadata = { resourceVersion: stored?.metadata.resourceVersion };
+    const data = Object.fromEntries(changes.map(({ log, after }) => [log, after ?? null]));
+    try {
+      await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { metadata, data });
+      return true;
+    } catch (error) {
+      if (!isConflict(error) || tries === 1) throw error;
+      return replace(changes, tries - 1);
+    }
+  };
   return {
-    saveEvery: SAVE_EVERY,
-    async load() {
-      const fieldSelector = `metadata.name=${name}`;
-      const { items } = await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, { namespace, fieldSelector });
-      return new Map(Object.entries(items[0]?.data ?? {}));
-    },
-    async save(log, checkpoint) {
-      await client.mergePatch(RESOURCE_TYPES.ConfigMap, { namespace, name }, { data: { [log]: checkpoint } });
+    saveEveryMs: SAVE_EVERY_MS,
+    saveGapMs: SAVE_GAP_MS,
+    mostLogs: MOST_LOGS_ON_A_CLUSTER,
+    load: async () => notesIn(await read()),
+    replace: (changes) => replace(changes, TRIES),
+    async reportHalt(problem) {
+      const annotations = { [ANNOTATIONS.ledgerHalt]: problem ?? null };
+      await client.mergePatch(RESOURCE_TYPES.ConfigMap, ref, { metadata: { annotations } });
     },
     placeOf: (log) => `the key ${log} of the ConfigMap ${name}`,
   };
+}
+
+function notesIn(map: ConfigMap | undefined): Map<string, string> {
+  return new Map(Object.entries(map?.data ?? {}));
 }

@@ -7,8 +7,10 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EXISTED } from '../../database/server/data-record.ts';
+import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
 import { isMissing, writeJson } from '../json-file.ts';
 import { livingRecords } from './living-records.ts';
+import { ledgerFiles } from './prepared-ledger.ts';
 import { removeRecord } from './process-record.ts';
 import { isCopy, notedIdentity, noteIdentity } from './state-identity.ts';
 import type { StateFolder } from './state-folder.ts';
@@ -18,10 +20,25 @@ export async function claimStateFolder(state: StateFolder): Promise<void> {
   const others = living.filter(({ whose }) => whose !== 'here');
   // A file system that numbers its folders anew is no reason to let go of what runs here.
   const isOthers = living.length === others.length && (others.length > 0 || (await isCopy(state)));
+  if (isOthers && (others.length > 0 || (await hasOriginal(state)))) await dropOrigins(state);
   if (isOthers) await separate(state);
   else await bringSockets(state);
   for (const { record } of others) await removeRecord(state.processes, record.id);
   await noteIdentity(state);
+}
+
+/** Whether the folder that this one was copied from is still on this machine. Otherwise the copy may be its successor. */
+async function hasOriginal(state: StateFolder): Promise<boolean> {
+  const sockets = (await notedIdentity(state))?.sockets ?? state.sockets;
+  return sockets !== state.sockets && existsSync(sockets);
+}
+
+/** Both installations have the ledger's key, so under the same origins they would sign two histories of each log. */
+async function dropOrigins(state: StateFolder): Promise<void> {
+  const { checkpoints } = ledgerFiles(state);
+  if (!existsSync(checkpoints)) return;
+  const store = checkpointFolder(checkpoints);
+  await store.replace([...(await store.load())].map(([log, before]) => ({ log, before, after: undefined })));
 }
 
 /** After a move: sockets in a short folder have stayed where they were, and others may need one now. */

@@ -20,6 +20,7 @@ export interface LedgerInput {
   readonly namespace: string;
   readonly owner: About['owner'];
   readonly ipv6?: boolean;
+  readonly deleteData?: boolean;
   /** Of the database's URL, which the processes read at their start: another one replaces them. */
   readonly revision: string;
 }
@@ -36,6 +37,7 @@ export function ledgerObjects({
   namespace,
   owner,
   ipv6,
+  deleteData,
   revision,
 }: LedgerInput): WantedObject[] {
   if (app.ledger === undefined) return [];
@@ -47,8 +49,8 @@ export function ledgerObjects({
     ...(owner === undefined ? {} : { owner }),
   };
   const objects = [
-    // The last checkpoint of each log, which the processes write themselves.
-    manifest('v1 ConfigMap', name, about, {}),
+    // The processes write the last checkpoint of each log here. It stays as long as the data and the key do.
+    manifest('v1 ConfigMap', name, deleteData === true ? about : { namespace, labels: about.labels }, {}),
     ...rights(name, about),
     manifest('apps/v1 Deployment', name, about, {
       spec: {
@@ -66,7 +68,11 @@ export function ledgerObjects({
       spec: { selector, ports: [{ name: 'http', port: 80, protocol: 'TCP', targetPort: 'http' }] },
     }),
     manifest('policy/v1 PodDisruptionBudget', name, about, {
-      spec: { maxUnavailable: 1, selector: { matchLabels: selector } },
+      spec: {
+        maxUnavailable: 1,
+        selector: { matchLabels: selector },
+        unhealthyPodEvictionPolicy: 'AlwaysAllow',
+      },
     }),
   ];
   return objects.map((object) => ({ phase: 'database', part: 'ledger', manifest: object }));

@@ -22,6 +22,8 @@ export const ANNOTATIONS = {
   accounts: 'holdfast.dev/accounts',
   /** On the database's pod: changed with the record when data is accepted, for the same reason. */
   record: 'holdfast.dev/record',
+  /** On the ledger's ConfigMap: why the ledger has halted. The ledger writes it. */
+  ledgerHalt: 'holdfast.dev/ledger-halt',
   /** On an App: numbers asked for by `scale`, as JSON. */
   scale: 'holdfast.dev/scale',
   /** On an App: how often each service was restarted by hand, as JSON. */

@@ -97,6 +97,7 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     pods,
     instances,
   });
+  const ledger = { namespace, name: namesOf(name).ledger };
   const serving = servingRouters(pods, silent);
   const load = await observeLoad({
     app: inForce.app,
@@ -111,7 +112,10 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     instances,
     handOvers,
     database: seenDatabase(input, pods, silent),
-    ...defined({ ledger: observeLedger(inForce.app, deployment(namesOf(name).ledger), pods), load }),
+    ...defined({
+      ledger: observeLedger(inForce.app, deployment(ledger.name), pods, view.get('ConfigMap', ledger)),
+      load,
+    }),
     migrations: migrationsOf(input, pods),
     router: { ...router, ...defined({ problem: input.certificateProblem ?? router.problem }), lacks },
     objects: observeObjects(input),

@@ -1,0 +1,40 @@
+/** Describes a log whose state in the database does not continue what was signed. Pure. */
+import { OperationError } from '../app/failure.ts';
+
+export interface Divergence {
+  readonly log: string;
+  /** The number of entries that were signed or acknowledged. */
+  readonly had: number;
+  /** The number of entries in the database. */
+  readonly has: number;
+  /** The time of the last entry in the database. */
+  readonly time?: string | undefined;
+}
+
+/** The database does not have the log that it had. Only an operator can decide what follows. */
+export class LogChanged extends OperationError {}
+
+export function whatChanged({ log, had, has }: Divergence): string {
+  const what =
+    has < had
+      ? `it had ${had} entries, and the database has ${has === 0 ? 'none' : has} of them`
+      : `its first ${had} entries are not those that it had`;
+  return `the log ${log} was shortened or changed: ${what}`;
+}
+
+/** Names the receipts that no longer hold if the log continues from what the database has. */
+export function lostReceipts({ had, has, time }: Divergence): string {
+  // A root says that some entry differs, but not which one.
+  if (has >= had) return `any of the receipts 1 to ${had} may be lost`;
+  const lost = has + 1 === had ? `receipt ${had} is lost` : `receipts ${has + 1} to ${had} are lost`;
+  return time === undefined ? lost : `${lost}, as is every receipt with a time after ${time}`;
+}
+
+/** @param place where the checkpoint of the first log is kept */
+export function haltReason(first: Divergence, others: number, place: string): string {
+  const more = others === 0 ? '' : ` The same holds for ${others} more.`;
+  return (
+    `${whatChanged(first)}.${more} Nothing is appended or signed. Bring back the database that has the entries. ` +
+    `Or continue without them under a new origin (${lostReceipts(first)}): run \`holdfast ledger new-origin\`, or remove ${place}`
+  );
+}

@@ -1,0 +1,51 @@
+/** Reads a log as `ledger tail --json` prints it, one entry a line, and however an editor or a shell has saved it since. */
+import { TextDecoder } from 'node:util';
+import { encodingOf } from '../app/file-text.ts';
+import type { Entry } from './entry.ts';
+import { MOST_PAYLOAD_BYTES } from './limits.ts';
+import type { LogCheck } from './log-check.ts';
+
+/** JSON may spend six characters on each byte of a payload. */
+const LONGEST_LINE = 8 * MOST_PAYLOAD_BYTES;
+const JSON_STRING = /"(?:[^"\\]|\\.)*"/g;
+
+/** Adds every entry to the check. The first line that is not an entry ends the reading, as a problem of the check. */
+export async function readExport(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  check: LogCheck,
+): Promise<void> {
+  let number = 0;
+  try {
+    for await (const line of linesOf(chunks)) {
+      if (line.trim() !== '') check.add([entryIn(line)]);
+      number += 1;
+    }
+  } catch (error) {
+    if (error instanceof SyntaxError) check.note(`line ${number + 1} is not an entry in JSON`);
+    else if (Object(error).code === 'ERR_ENCODING_INVALID_ENCODED_DATA')
+      check.note('the file is neither UTF-8 nor UTF-16 with a byte order mark');
+    else throw error;
+  }
+}
+
+async function* linesOf(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): AsyncGenerator<string> {
+  let decoder: TextDecoder | undefined;
+  let rest = '';
+  for await (const chunk of chunks) {
+    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    yield* lines;
+    if (rest.length > LONGEST_LINE) throw new SyntaxError('the line is too long');
+  }
+  yield rest + (decoder?.decode() ?? '');
+}
+
+/** @throws SyntaxError */
+function entryIn(line: string): Entry {
+  const entry = JSON.parse(line) as Entry;
+  // Of a field that stands twice, JSON.parse takes the last value and other programs take the first.
+  const fields = line.replaceAll(JSON_STRING, '').split(':').length - 1;
+  if (fields !== Object.keys(Object(entry)).length) throw new SyntaxError('a field is repeated');
+  return entry;
+}
