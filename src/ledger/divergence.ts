@@ -1,5 +1,6 @@
 /** Describes a log whose state in the database does not continue what was signed. Pure. */
 import { OperationError } from '../app/failure.ts';
+import { counted } from '../app/words.ts';
 
 export interface Divergence {
   readonly log: string;
@@ -17,7 +18,7 @@ export class LogChanged extends OperationError {}
 export function whatChanged({ log, had, has }: Divergence): string {
   const what =
     has < had
-      ? `it had ${had} entries, and the database has ${has === 0 ? 'none' : has} of them`
+      ? `it had ${counted(had, 'entry', 'entries')}, and the database has ${has === 0 ? 'none' : has} of them`
       : `its first ${had} entries are not those that it had`;
   return `the log ${log} was shortened or changed: ${what}`;
 }
@@ -32,7 +33,7 @@ export function lostReceipts({ had, has, time }: Divergence): string {
 
 /** @param place where the checkpoint of the first log is kept */
 export function haltReason(first: Divergence, others: number, place: string): string {
-  const more = others === 0 ? '' : ` The same holds for ${others} more.`;
+  const more = others === 0 ? '' : ` The same holds for ${counted(others, 'other log')}.`;
   return (
     `${whatChanged(first)}.${more} Nothing is appended or signed. Bring back the database that has the entries. ` +
     `Or continue without them under a new origin (${lostReceipts(first)}): run \`holdfast ledger new-origin\`, or remove ${place}`

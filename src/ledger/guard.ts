@@ -62,6 +62,8 @@ export class LogGuard {
   /** Asks the sequencer for another check. Resolves with the logs that diverge in a check that starts after this call. */
   requestCheck(): Promise<readonly Divergence[]> {
     this.#nextCheck ??= Promise.withResolvers();
+    // Most callers do not wait for the result, and the sequencer reports a check that fails.
+    this.#nextCheck.promise.catch(() => undefined);
     return this.#nextCheck.promise;
   }
 
@@ -71,8 +73,9 @@ export class LogGuard {
     this.#nextCheck = undefined;
     // With the acknowledged entries in the store, a later process also knows which receipts are lost.
     await this.save().catch(() => undefined);
-    const diverged = await this.#inTurn(() => this.#compare(reader));
-    requested?.resolve(diverged);
+    const comparison = this.#inTurn(() => this.#compare(reader));
+    requested?.resolve(comparison);
+    const diverged = await comparison;
     const [first] = diverged;
     if (first !== undefined)
       throw new LogChanged(haltReason(first, diverged.length - 1, this.#store.placeOf(first.log)));

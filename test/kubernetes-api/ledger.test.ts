@@ -7,6 +7,7 @@ import { test, type TestContext } from 'node:test';
 import { clusterLedger } from '../../src/cli/ledger/cluster-ledger.ts';
 import type { Ledger } from '../../src/ledger/client/ledger.ts';
 import { LedgerRefusedError } from '../../src/ledger/client/ledger-error.ts';
+import { clusterCheckpoints } from '../../src/platform/kubernetes/ledger-checkpoints.ts';
 import { fakeApi, json, refuse, type Answer, type FakeApi } from './fake-api.ts';
 
 const TOKEN = 'unguessable';
@@ -65,5 +66,21 @@ test('without the right to ask it the API server’s own words are told at once'
   await assert.rejects(
     ledger.read('orders'),
     (error) => error instanceof LedgerRefusedError && error.message === 'it is Forbidden',
+  );
+});
+
+test('a checkpoint is replaced only in the version of the ConfigMap in which it was compared', async (t) => {
+  // Another process replaces the checkpoint between the first read and the patch.
+  const versions = ['before', 'of another process'];
+  const api = await fakeApi(t, ({ method }, response) => {
+    if (method === 'PATCH') return refuse(response, 409, 'Conflict');
+    const metadata = { resourceVersion: String(versions.length) };
+    return json(response, { metadata: {}, items: [{ metadata, data: { orders: versions.shift() } }] });
+  });
+  const store = clusterCheckpoints(api.client, { namespace: 'default', name: 'shop-ledger' });
+  assert.equal(await store.replace([{ log: 'orders', before: 'before', after: 'after' }]), false);
+  assert.deepEqual(
+    api.asked.filter(({ method }) => method === 'PATCH').map(({ body }) => JSON.parse(body) as unknown),
+    [{ metadata: { resourceVersion: '2' }, data: { orders: 'after' } }],
   );
 });

@@ -5,12 +5,14 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { openCheckpoint } from '../../src/ledger/checkpoint.ts';
-import type { InclusionProof } from '../../src/ledger/client/index.ts';
-import { entryLeaf, type Entry, type Receipt } from '../../src/ledger/entry.ts';
-import { isIncluded } from '../../src/ledger/merkle/check-proof.ts';
+import {
+  verifyInclusion,
+  type Entry,
+  type InclusionProof,
+  type Receipt,
+} from '../../src/ledger/client/index.ts';
 import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
-import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
+import type { ConfigMap, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { exampleSpec } from '../charts/ci-values.ts';
 import type { SessionLoad } from '../example/session-load.ts';
 import { onCluster, shopFolder } from './support/shop-folder.ts';
@@ -225,12 +227,23 @@ describe('an application on a cluster', () => {
     assert.deepEqual([receipt.seq, hash, payload], [1, receipt.hash, '']);
     const proof = JSON.parse(await verb('ledger', 'prove', 'transfers', '1')) as InclusionProof;
     const publicKey = await verb('ledger', 'key', 'transfers');
-    const { size, root } = openCheckpoint(proof.checkpoint, publicKey);
-    const path = proof.path.map((step) => Buffer.from(step, 'base64'));
-    assert.ok(isIncluded({ leaf: entryLeaf(proof.receipt), index: 0, size, root, path }));
+    verifyInclusion(proof, publicKey);
     assert.match(await verb('ledger', 'verify', 'transfers'), /whole and unchanged: \d+ entries/);
     const { code, stderr } = await onCluster(folder, app.namespace, ['ledger', 'prove', 'nothing', '1']);
     assert.deepEqual([code, /there is no log nothing yet/.test(stderr)], [2, true], stderr);
+  });
+
+  it('says that its ledger has halted when a log is lost, until the log has a new origin', async () => {
+    await verb('ledger', 'checkpoint', 'notes');
+    for (const table of ['head', 'entry', 'item'])
+      await query(app, `DELETE FROM holdfast_ledger_${table} WHERE log = 'notes'`);
+    const asked = await onCluster(folder, app.namespace, ['ledger', 'new-origin']);
+    assert.deepEqual([asked.code, /receipt 1 is lost/.test(asked.stdout)], [2, true], asked.stderr);
+    const isHalted = async (): Promise<boolean> =>
+      /the log notes was shortened/.test((await onCluster(folder, app.namespace, ['status'])).stdout);
+    await app.until('status names the log', MENDED_WITHIN, isHalted);
+    await verb('ledger', 'new-origin', '--yes');
+    await app.until('status no longer names it', MENDED_WITHIN, async () => !(await isHalted()));
   });
 
   it('is removed by Helm, and its data stays', async () => {
@@ -239,5 +252,8 @@ describe('an application on a cluster', () => {
     const volume = { namespace: app.namespace, name: `data-${DATABASE_POD}` };
     assert.notEqual(await holdfast.client.get(RESOURCE_TYPES.PersistentVolumeClaim, volume), undefined);
     await app.until('no pod is left', MENDED_WITHIN, async () => (await app.pods()).length === 0);
+    const ledger = { namespace: app.namespace, name: 'community-ledger' };
+    const checkpoints = await holdfast.client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, ledger);
+    assert.deepEqual(Object.keys(checkpoints?.data ?? {}), ['transfers']);
   });
 });

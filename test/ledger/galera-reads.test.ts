@@ -32,6 +32,8 @@ test('whoever has a receipt can read the entry at a server that is behind', asyn
     });
     await admin.query('UNLOCK TABLES');
     assert.equal((await read).length, 1);
+    await ledgers.client('ahead').erase('first', 1);
+    assert.equal((await ledgers.client('behind').read('first'))[0]?.payload, null);
   } finally {
     admin.destroy();
   }

@@ -1,7 +1,7 @@
 /** What clients see of the ledger, in any language and in TypeScript, and what it does about a log that was tampered with. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile, rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { get, type IncomingMessage } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
@@ -22,6 +22,7 @@ import { TOKEN_HEADER } from '../../src/ledger/service/forward.ts';
 import { eventually } from '../support/haproxy.ts';
 import { freePort } from '../support/free-port.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';
+import { soak } from '../support/soak.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
 describe('the ledger', () => {
@@ -216,6 +217,24 @@ describe('the ledger', () => {
     assert.deepEqual(await ledger.append('persons', entry), receipt);
     const [rows] = await database.query(`SELECT * FROM ${itemTable} WHERE payload LIKE '%Long Road%'`);
     assert.deepEqual(rows, []);
+  });
+
+  soak('keeps the checkpoints of 1,000 logs', async (t) => {
+    const logs = Array.from({ length: 1_000 }, (_, index) => `many-${index}`);
+    await database.query(`INSERT INTO ${itemTable} (log, entry_key, payload) VALUES ?`, [
+      logs.map((log) => [log, 'a', '']),
+    ]);
+    await ledger.receipt('many-999', 'a');
+    const numbered = performance.now();
+    await eventually('each has its checkpoint', async () => {
+      const files = await readdir(join(ledgers.folder, 'checkpoints'));
+      return files.filter((name) => /^many-\d+\.checkpoint$/.test(name)).length === logs.length;
+    });
+    const stored = performance.now();
+    assert.deepEqual(await ledger.check(), []);
+    t.diagnostic(
+      `stored after ${Math.round(stored - numbered)} ms, compared in ${Math.round(performance.now() - stored)} ms`,
+    );
   });
 
   it('passes on what another process has to number, and takes over from it', async () => {

@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { createConnection } from 'mysql2/promise';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createConnection, type Connection } from 'mysql2/promise';
 import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';
 import type { Entry, Receipt } from '../../src/ledger/entry.ts';
 import { ledgerTables } from '../../src/ledger/table-names.ts';
-import { AppFolder, killNow } from '../support/app-folder.ts';
+import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { program } from '../support/programs.ts';
 import { services } from '../support/services.ts';
@@ -66,7 +67,11 @@ test('the ledger runs beside the application, and is used from the command line'
   const environment = await readFile(`/proc/${app.pids()['web-1']}/environ`, 'utf8');
   const [, url = ''] = /(?:^|\0)LEDGER_URL=([^\0]+)/.exec(environment) ?? [];
   assert.equal((await fetch(`${url}/logs/orders/entries/1`)).status, 200);
-  await onlySubmits(/(?:^|\0)DATABASE_URL=([^\0]+)/.exec(environment)?.[1] ?? '');
+  const [, databaseUrl = ''] = /(?:^|\0)DATABASE_URL=([^\0]+)/.exec(environment) ?? [];
+  await onlySubmits(databaseUrl, 'a');
+  // A server creates its accounts again when it starts. The very first connection must not get more.
+  killNow(app.pids()['database'] ?? 0);
+  await onlySubmits(databaseUrl, 'b');
   await continuesUnderNewOrigin(app);
 
   await app.edit('ledger: { store: database }\n', '');
@@ -101,13 +106,13 @@ async function offline(app: AppFolder, tail: string): Promise<void> {
 }
 
 /** A service can write its own tables and submit entries, and can change nothing of the ledger. */
-async function onlySubmits(url: string): Promise<void> {
-  const service = await createConnection(url);
+async function onlySubmits(url: string, key: string): Promise<void> {
+  const service = await firstConnection(url);
   for (const sql of [
     'INSERT INTO orders VALUES (1)',
     'UPDATE orders SET id = 2',
     'DELETE FROM orders',
-    "INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', 'a', '')",
+    `INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', '${key}', '')`,
     'SELECT e.seq FROM holdfast_ledger_item i JOIN holdfast_ledger_entry e ON e.item = i.id',
   ])
     await service.query(sql);
@@ -117,12 +122,21 @@ async function onlySubmits(url: string): Promise<void> {
     'UPDATE holdfast_ledger_entry SET salt = NULL',
     'UPDATE holdfast_ledger_sequencer SET epoch = epoch + 1',
     "INSERT INTO holdfast_ledger_head VALUES ('forged', 0, 0, 0, '')",
-    "INSERT INTO holdfast_ledger_item (log, entry_key, payload, queued) VALUES ('own', 'b', '', 0)",
+    "INSERT INTO holdfast_ledger_item (log, entry_key, payload, queued) VALUES ('own', 'c', '', 0)",
     "REPLACE INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', 'a', 'forged')",
     "INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', 'a', '') ON DUPLICATE KEY UPDATE payload = 'forged'",
   ])
     await assert.rejects(service.query(sql), /command denied/, sql);
   await service.end();
+}
+
+async function firstConnection(url: string): Promise<Connection> {
+  const signal = AbortSignal.timeout(VERB_TIMEOUT_MS);
+  for (;;) {
+    const connection = await createConnection(url).catch(() => undefined);
+    if (connection !== undefined) return connection;
+    await sleep(2, undefined, { signal });
+  }
 }
 
 /** The database loses the second entry of `orders`, as after a restore. */

@@ -58,6 +58,7 @@ test('an application that is copied and moved while it runs goes on, and its cop
   };
   assert.deepEqual(await entries(app, 'INSERT INTO entry VALUES (1)'), [{ n: 1 }]);
   const [port, before] = [await app.routerPort(), app.pids()];
+  await app.write('.holdfast/ledger/orders.checkpoint', 'app/orders\n');
   const isSocket = (path: string): boolean => path.startsWith(app.state.sockets);
   await cp(app.path, copy.path, { recursive: true, filter: (path) => !isSocket(path) });
 
@@ -67,6 +68,7 @@ test('an application that is copied and moved while it runs goes on, and its cop
   await copy.must('up', '--detach');
   assert.deepEqual(await entries(copy, 'INSERT INTO entry VALUES (2)'), [{ n: 1 }, { n: 2 }]);
   assert.notEqual(await copy.routerPort(), port);
+  assert.deepEqual(await readdir(join(copy.state.root, 'ledger')), [], 'its logs get origins of their own');
   await copy.must('down');
   assert.deepEqual(app.pids(), before);
 

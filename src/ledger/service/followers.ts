@@ -38,7 +38,8 @@ export class Followers {
   }
 
   noteSize(log: string, size: number): void {
-    this.#sizes.set(log, size);
+    // A poll may answer after a later commit was noted.
+    this.#sizes.set(log, Math.max(size, this.#sizes.get(log) ?? 0));
     for (const { next, wake } of this.#waiters.get(log) ?? []) if (next <= size) wake();
   }
 
