@@ -1,12 +1,13 @@
 /**
- * Writes what the charts have from the schema of the file: the values of `app` and the definition of App.
- * Run it with node after a change of the schema; a test fails when they are stale.
+ * Writes what the charts have from the schema of the file: the values of `app` and the definition of App. It also
+ * copies the version of package.json into both charts. Run it after a change of either; a test fails when they are stale.
  */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { appCustomResourceDefinition } from '../src/platform/kubernetes/crd/app-definition.ts';
 import { clusterFileSchema } from '../src/platform/kubernetes/crd/spec-schema.ts';
 import type { FileSchema } from '../src/platform/kubernetes/crd/structural-schema.ts';
+import { version } from '../src/platform/own-build.ts';
 
 const BY = 'Written by scripts/charts.ts.';
 
@@ -93,9 +94,18 @@ const GLOBAL = {
   },
 };
 
+/** A Chart.yaml with the package's version, which is also the default tag of the images. */
+function versioned(file: string): string {
+  return readFileSync(new URL(`../${file}`, import.meta.url), 'utf8')
+    .replace(/^version: .*$/m, `version: ${version()}`)
+    .replace(/^appVersion: .*$/m, `appVersion: '${version()}'`);
+}
+
 /** The files by their paths, relative to the repository. */
 export function chartFiles(): Record<string, string> {
   return {
+    'charts/app/Chart.yaml': versioned('charts/app/Chart.yaml'),
+    'charts/holdfast/Chart.yaml': versioned('charts/holdfast/Chart.yaml'),
     'charts/app/values.schema.json': appValuesSchema(),
     'charts/holdfast/templates/crd.yaml': definitionTemplate(),
   };

@@ -2,10 +2,12 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { test } from 'node:test';
+import { version } from '../src/platform/own-build.ts';
 import { SessionUnavailableError } from '../src/session/index.ts';
 
 test('services in CommonJS can require what they load for their sessions', async () => {
@@ -17,6 +19,22 @@ test('services in CommonJS can require what they load for their sessions', async
     const imported = (await import(name)) as object;
     assert.deepEqual(Object.keys(required).sort(), Object.keys(imported).sort());
     assert.ok(part in required);
+  }
+});
+
+test('the lock file, the charts, the image tags and the changelog have the version of the package', () => {
+  const places = {
+    'package-lock.json': /"name": "holdfast",\s+"version": "(.+)"/g,
+    'charts/app/Chart.yaml': /^(?:version|appVersion): '?([^'\n]+)/gm,
+    'charts/holdfast/Chart.yaml': /^(?:version|appVersion): '?([^'\n]+)/gm,
+    'images/Containerfile': /holdfast:(\d\S+)/g,
+    'docs/kubernetes.md': /\$image:(\d\S+)/g,
+    'CHANGELOG.md': /(?<!^## \d[^]*)^## (\d\S+)/gm,
+  };
+  for (const [file, pattern] of Object.entries(places)) {
+    const text = readFileSync(new URL(`../${file}`, import.meta.url), 'utf8');
+    const found = new Set([...text.matchAll(pattern)].map(([, named]) => named));
+    assert.deepEqual([...found], [version()], file);
   }
 });
 

@@ -2,8 +2,8 @@ apiVersion: v2
 name: holdfast
 description: The controller that runs stateful applications so that no session, no schema and no transaction is lost.
 type: application
-version: 0.1.0
-appVersion: '0.1.0'
+version: 0.3.0
+appVersion: '0.3.0'
 kubeVersion: '>=1.30.0-0'
 keywords: [stateful, sessions, migrations, mariadb, haproxy, controller]
 annotations:

@@ -17,7 +17,7 @@ import { routerStates } from '../platform/kubernetes/router-states.ts';
 import { controlCluster, type ControllerParts } from './cluster-leadership.ts';
 import { print } from './output.ts';
 import type { VerbContext } from './verb.ts';
-import { version } from './version.ts';
+import { version } from '../platform/own-build.ts';
 
 const HEALTH_PORT = '8081';
 

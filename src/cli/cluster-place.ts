@@ -9,7 +9,7 @@ import { kubeconfigConnection, kubeconfigContext } from '../platform/kubernetes/
 import { appNames, type AppRef } from '../platform/kubernetes/verbs/app-access.ts';
 import { MANAGER } from '../platform/kubernetes/verbs/field-managers.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
-import { version } from './version.ts';
+import { version } from '../platform/own-build.ts';
 
 /** Stands for the current context of the kubeconfig. */
 const CURRENT = '.';

@@ -16,7 +16,7 @@ import { clusterOf, type Cluster } from './cluster-place.ts';
 import { durationOf } from './duration-option.ts';
 import { print, printJson } from './output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
-import { version } from './version.ts';
+import { version } from '../platform/own-build.ts';
 
 export interface WaitOptions extends CommonOptions {
   /** The name of the App. */

@@ -1,0 +1,45 @@
+/** Which Holdfast this process is. `package.json` is the only source of the version. */
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export interface Build {
+  readonly version: string;
+  /** A hash of the code, which tells two checkouts with the same version apart. */
+  readonly code: string;
+}
+
+const PACKAGE = new URL('../../package.json', import.meta.url);
+/** `src` in a checkout, `dist` in a package. */
+const CODE = fileURLToPath(new URL('..', import.meta.url));
+
+let ownVersion: string | undefined;
+let ownCode: string | undefined;
+
+export function version(): string {
+  ownVersion ??= (JSON.parse(readFileSync(PACKAGE, 'utf8')) as { version: string }).version;
+  return ownVersion;
+}
+
+/** Read at the first call and then kept: a controller stays what it is when its files are replaced. */
+export function ownBuild(): Build {
+  ownCode ??= codeHash(CODE, readFileSync(PACKAGE, 'utf8'));
+  return { version: version(), code: ownCode };
+}
+
+/** Depends on contents and relative names only, so installing the same code again restarts nothing. */
+export function codeHash(folder: string, manifest: string): string {
+  const hash = createHash('sha256').update(manifest);
+  const add = (path: string): void => {
+    const entries = readdirSync(join(folder, path), { withFileTypes: true });
+    for (const entry of entries.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+      const name = join(path, entry.name);
+      if (entry.isDirectory()) add(name);
+      else if (entry.isFile() && /(?<!\.test|\.d)\.[jt]s$/.test(name))
+        hash.update(`\0${name}\0`).update(readFileSync(join(folder, name)));
+    }
+  };
+  add('');
+  return hash.digest('hex').slice(0, 12);
+}
