@@ -93,6 +93,8 @@ export interface Service {
   readonly isWorker?: true;
   /** It has the migrator's account in place of one of its own. */
   readonly changesSchema?: true;
+  /** With `url` it does not get the parts of `DATABASE_URL`. Absent means `all`, with a warning about clashes. */
+  readonly databaseVariables?: 'all' | 'url';
   readonly resources?: Resources;
   readonly instances: InstanceCount;
   /** How long a stateless instance may finish the requests in flight, and any instance may take to end after SIGTERM, in ms. */

@@ -148,6 +148,10 @@ export const service = group('run, image and more', {
     .boolean({ error: 'true or false' })
     .default(false)
     .describe('Whether the service may change the schema of the database itself.'),
+  databaseVariables: z
+    .enum(['all', 'url'], { error: 'all or url' })
+    .optional()
+    .describe('url leaves DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME unset; all without it.'),
   resources: resources.optional().describe('What one instance takes of a node of the cluster.'),
   instances: instances.prefault({}).describe('How many instances run.'),
   stop: duration('0s', '1h', '10s').describe('How long an instance may take to end after SIGTERM.'),

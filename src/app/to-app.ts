@@ -48,11 +48,11 @@ function toService(name: string, service: AppFile['services'][string]): Service 
   const env = Object.entries(service.env).map(
     ([variable, source]) => [variable, toSource(source, variable)] as const,
   );
-  const { run, image, stateful } = service;
+  const { run, image, stateful, databaseVariables } = service;
   const resources = toResources(service.resources, load);
   return {
     name,
-    ...defined({ run, image }),
+    ...defined({ run, image, databaseVariables }),
     env: Object.fromEntries(env),
     health: { ...health, ...defined({ live, timeout, headers }) },
     ...defined({ resources }),

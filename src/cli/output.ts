@@ -14,6 +14,10 @@ export function print(context: VerbContext, text: string, to: 'stdout' | 'stderr
   context[to].write(`${text}\n`);
 }
 
+export function warn(context: VerbContext, text: string): void {
+  print(context, `warning: ${text}`, 'stderr');
+}
+
 export function printJson(context: VerbContext, value: unknown): void {
   context.stdout.write(`${JSON.stringify(value)}\n`);
 }

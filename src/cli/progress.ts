@@ -16,7 +16,7 @@ interface PartProgress {
 
 /** The parts of an application and how far each is. Pure. */
 export function partsOf(status: ShownStatus): PartProgress[] {
-  const { database, migrations, router, services } = status;
+  const { database, migrations, ledger, router, services } = status;
   const reason = (part: string): string | undefined => status.waiting.find((w) => w.part === part)?.reason;
   const fixed = (name: string, done: boolean, text: string, state: string): PartProgress => ({
     name,
@@ -43,6 +43,16 @@ export function partsOf(status: ShownStatus): PartProgress[] {
             migrations.state === 'applied',
             migrations.applied === 0 ? 'applied' : `${migrations.applied} applied`,
             migrations.state,
+          ),
+        ]),
+    ...(ledger === undefined
+      ? []
+      : [
+          fixed(
+            'ledger',
+            ledger.state === 'ready' && reason('ledger') === undefined,
+            ledger.address ?? '',
+            ledger.state,
           ),
         ]),
     ...services.map((service): PartProgress => {

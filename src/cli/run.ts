@@ -6,13 +6,10 @@ import { UserError } from '../app/failure.ts';
 import { loadApp } from '../app/load.ts';
 import type { App, Service } from '../app/model.ts';
 import { migratorUser, serviceUser } from '../database/accounts.ts';
-import { callsUrl } from '../platform/machine/calls-url.ts';
-import { databaseParts } from '../platform/machine/database-variables.ts';
-import { baseEnvironment, resolveEnvironment } from '../platform/machine/environment.ts';
-import { ROUTER } from '../platform/machine/process-record.ts';
-import { stateFolder, type StateFolder } from '../platform/machine/state-folder.ts';
+import { runningEndpoints } from '../platform/machine/running-endpoints.ts';
+import { serviceEnvironment } from '../platform/machine/service-environment.ts';
+import { stateFolder } from '../platform/machine/state-folder.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
-import { survivors } from '../platform/machine/survivors.ts';
 import { databaseOf } from './application-database.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
@@ -65,7 +62,7 @@ async function environmentOf(
   app: App,
   service: Service,
   { folder, options, context }: Surroundings,
-): Promise<Record<string, string>> {
+): Promise<NodeJS.ProcessEnv> {
   const state = stateFolder(folder);
   await checkStateFolder(state);
   const around = { folder, state, shell: context.env };
@@ -73,19 +70,7 @@ async function environmentOf(
   const user = mayChangeSchema ? migratorUser : serviceUser(service.name);
   const place =
     app.database === undefined ? undefined : await databaseOf(app, folder, { user, shell: context.env });
-  const own = await resolveEnvironment(app, service, around);
-  return {
-    ...context.env,
-    ...baseEnvironment(around),
-    ...databaseParts(place?.url),
-    ...own,
-    ...(place === undefined ? {} : { DATABASE_URL: place.url }),
-    ROUTER_URL: callsUrl(app, await routerPort(app, state)),
-    INSTANCE: `${service.name}-run`,
-  };
-}
-
-async function routerPort({ router }: App, state: StateFolder): Promise<number> {
-  const running = await survivors(state);
-  return running.find(({ record }) => record.id === ROUTER)?.record.port ?? router.port;
+  const endpoints = await runningEndpoints(app, state, place?.url);
+  const { all } = await serviceEnvironment(app, service, endpoints, around);
+  return { ...context.env, ...all, INSTANCE: `${service.name}-run` };
 }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { dotenvClashes } from '../app/dotenv-clashes.ts';
 import { OperationError, UserError } from '../app/failure.ts';
 import { loadApp } from '../app/load.ts';
 import type { App } from '../app/model.ts';
@@ -16,7 +17,7 @@ import { ownProgram } from '../platform/own-program.ts';
 import { ControllerLost, controlClient, NotRunning, requireStillRunning } from './control-client.ts';
 import { follow } from './follow.ts';
 import { lastLines } from './log-reader.ts';
-import { describeProblems, EXIT_FAILED, EXIT_TAKEN, EXIT_USER, print, printJson } from './output.ts';
+import { describeProblems, EXIT_FAILED, EXIT_TAKEN, EXIT_USER, print, printJson, warn } from './output.ts';
 import { isDecided, Progress } from './progress.ts';
 import { renderPlan } from './render-plan.ts';
 import { painter } from './render-status.ts';
@@ -51,6 +52,7 @@ const DETACH_GRACE = 60_000;
 export async function up(options: UpOptions, context: VerbContext): Promise<number> {
   const { app, file, folder } = await loadApp(options.app, context.cwd);
   const target: Target = { app, file, folder, state: stateFolder(folder), shell: context.env };
+  for (const clash of await dotenvClashes(app, folder)) warn(context, clash);
   if (options.dryRun === true) return showPlan(target, options, context);
   if (options.detach === true) return upDetached(target, options, context);
   // Two thirds of all modules are the controller's, which `--detach` would load once here and once there.

@@ -4,8 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { UserError } from '../../app/failure.ts';
+import type { App } from '../../app/model.ts';
 import { parseApp } from '../../app/parse.ts';
-import { baseEnvironment, resolveEnvironments, type Surroundings } from './environment.ts';
+import { baseEnvironment, resolveEnvironment, type Surroundings } from './environment.ts';
+import { serviceEnvironment } from './service-environment.ts';
 import { stateFolder } from './state-folder.ts';
 import { openStateFolder } from './open-state-folder.ts';
 
@@ -15,6 +17,16 @@ async function surroundings(t: TestContext, shell: Surroundings['shell'] = {}): 
   const state = stateFolder(folder);
   await openStateFolder(state);
   return { folder, state, shell };
+}
+
+async function resolveEnvironments(
+  app: App,
+  around: Surroundings,
+): Promise<Record<string, Record<string, string>>> {
+  const all = app.services.map(
+    async (service) => [service.name, await resolveEnvironment(app, service, around)] as const,
+  );
+  return Object.fromEntries(await Promise.all(all));
 }
 
 function appWith(env: string): ReturnType<typeof parseApp> {
@@ -71,4 +83,24 @@ test('instances find local programs first and get nothing else of the shell that
   assert.deepEqual(Object.keys(env).sort(), ['HOME', 'NODE_COMPILE_CACHE', 'PATH']);
   assert.equal(env['PATH']?.split(':')[0], join(around.folder, 'node_modules', '.bin'));
   assert.ok(env['PATH']?.endsWith(':/usr/bin'));
+});
+
+test('the parts of the database URL give way to env, and stay unset for a service that opts out', async (t) => {
+  const around = await surroundings(t);
+  const databaseUrl = 'mysql://ann:secret@127.0.0.1:3306/shop';
+  const endpoints = { routerPort: 80, databaseUrl, readUrl: undefined, ledgerUrl: undefined };
+  const variablesWith = async (keys: string): Promise<Record<string, string>> => {
+    const app = appWith(`{ DATABASE_NAME: { value: archive } }${keys}`);
+    const { all } = await serviceEnvironment(app, app.services[0] ?? assert.fail(), endpoints, around);
+    return Object.fromEntries(Object.entries(all).filter(([name]) => name.startsWith('DATABASE_')));
+  };
+  const always = { DATABASE_URL: databaseUrl, DATABASE_NAME: 'archive' };
+  const parts = {
+    DATABASE_HOST: '127.0.0.1',
+    DATABASE_PORT: '3306',
+    DATABASE_USER: 'ann',
+    DATABASE_PASSWORD: 'secret',
+  };
+  assert.deepEqual(await variablesWith(''), { ...always, ...parts });
+  assert.deepEqual(await variablesWith(', databaseVariables: url'), always);
 });

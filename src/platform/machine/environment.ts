@@ -20,19 +20,7 @@ const LONGEST_VALUE = 120_000;
 
 type Environment = Readonly<Record<string, string>>;
 
-/** What each service's `env` comes to, by service. @throws UserError for a value that can't be had. */
-export async function resolveEnvironments(
-  app: App,
-  around: Surroundings,
-): Promise<Record<string, Environment>> {
-  const pairs = app.services.map(async (service): Promise<[string, Environment]> => [
-    service.name,
-    await resolveEnvironment(app, service, around),
-  ]);
-  return Object.fromEntries(await Promise.all(pairs));
-}
-
-/** The same for one service. */
+/** What a service's `env` comes to. @throws UserError for a value that can't be had. */
 export async function resolveEnvironment(
   app: App,
   service: Service,

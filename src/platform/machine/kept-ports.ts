@@ -6,6 +6,11 @@ import { readIfThere, writeJson } from '../json-file.ts';
 
 const kept = z.record(z.string(), z.number());
 
+/** By the name of what listens there. */
+export async function keptPorts(file: string): Promise<Record<string, number>> {
+  return kept.parse(JSON.parse((await readIfThere(file)) ?? '{}'));
+}
+
 export class KeptPorts {
   readonly #file: string;
   readonly #scope: string;
@@ -18,7 +23,7 @@ export class KeptPorts {
 
   /** The port kept under `name`, or another free one, kept from now on, when somebody else has it. */
   async port(name: string, host: string): Promise<number> {
-    const ports = kept.parse(JSON.parse((await readIfThere(this.#file)) ?? '{}'));
+    const ports = await keptPorts(this.#file);
     const known = ports[name];
     if (known !== undefined && (await isFree(host, known))) return known;
     const spread = createHash('sha256').update(`${this.#scope}/${name}`).digest().readUInt32BE();

@@ -6,10 +6,11 @@ import type { App } from '../../app/model.ts';
 import { GALERA_REFUSAL } from '../../database/tables/table-safety.ts';
 import { amongMigrators } from '../../migration/among-migrators.ts';
 import type { ReportProgress } from '../../migration/progress.ts';
-import { databaseParts } from './database-variables.ts';
+import type { Surroundings } from './environment.ts';
 import { lastText, sizeOf } from './log-file.ts';
 import { logFile } from './machine-instances.ts';
 import type { ProcessTable } from './process-table.ts';
+import { serviceEnvironment, type Endpoints } from './service-environment.ts';
 import { shellCommand } from './shell-command.ts';
 
 /** Its process, and its log. */
@@ -25,15 +26,17 @@ export interface MigrationCommand {
   readonly url: string;
 }
 
-/** @param environments by service */
-export function migrationCommand(
-  { migrations, services: [first] }: App,
-  environments: Readonly<Record<string, Readonly<Record<string, string>>>>,
-  url: string | undefined,
-): MigrationCommand | undefined {
-  const { run, service = first?.name ?? '' } = migrations ?? {};
-  if (run === undefined || url === undefined) return undefined;
-  const env = { ...environments[service], DATABASE_URL: url, ...databaseParts(url), INSTANCE: MIGRATIONS };
+/** @param endpoints with the migrator's account */
+export async function migrationCommand(
+  app: App,
+  endpoints: Endpoints,
+  around: Surroundings,
+): Promise<MigrationCommand | undefined> {
+  const { run, service: name = app.services[0]?.name } = app.migrations ?? {};
+  const service = app.services.find((candidate) => candidate.name === name);
+  const { databaseUrl: url } = endpoints;
+  if (run === undefined || service === undefined || url === undefined) return undefined;
+  const env = { ...(await serviceEnvironment(app, service, endpoints, around)).all, INSTANCE: MIGRATIONS };
   const entries = Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const id = createHash('sha256')
     .update(JSON.stringify([run, entries]))

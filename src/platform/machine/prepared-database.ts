@@ -43,6 +43,7 @@ export interface DatabaseForServices {
   readonly urls: Readonly<Record<string, string>>;
   readonly readUrls?: Readonly<Record<string, string>>;
   readonly migratorUrl?: string;
+  readonly migratorReadUrl?: string;
   readonly replicas?: readonly string[];
 }
 
@@ -149,6 +150,7 @@ async function severalServers(
     urls: serviceUrls(app, accounts, writePort),
     readUrls: serviceUrls(app, accounts, readPort),
     migratorUrl: urlOf(accounts, accounts.migrator, writePort),
+    migratorReadUrl: urlOf(accounts, accounts.migrator, readPort),
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { getsDatabaseParts } from '../../app/database-variables.ts';
 import { defined } from '../../app/defined.ts';
 import { UserError } from '../../app/failure.ts';
 import { listeningServices } from '../../app/listening-services.ts';
@@ -11,22 +12,18 @@ import type { App, Service } from '../../app/model.ts';
 import type { MigrationSet } from '../../migration/migration-set.ts';
 import { lastContract } from '../../migration/release-phase.ts';
 import { readMigrations } from '../../migration/source.ts';
-import { sessionVariables } from '../../protocol/session-variables.ts';
 import type { Prepared, Standing } from '../platform.ts';
 import { requireProgram } from '../programs.ts';
-import { baseEnvironment, resolveEnvironments, type Surroundings } from './environment.ts';
-import { databaseParts } from './database-variables.ts';
+import type { Surroundings } from './environment.ts';
 import type { KeptPorts } from './kept-ports.ts';
 import { machineCertificate } from './machine-certificate.ts';
 import type { PreparedDatabase } from './machine-database.ts';
 import { migrationCommand, type MigrationCommand } from './migration-command.ts';
 import { prepareDatabase } from './prepared-database.ts';
 import { ROUTER } from './process-record.ts';
-import { sessionTokenFile } from './session-token.ts';
-import { callsUrl } from './calls-url.ts';
 import { prepareLedger, type PreparedLedger } from './prepared-ledger.ts';
 import type { ProcessTable } from './process-table.ts';
-import type { StateFolder } from './state-folder.ts';
+import { serviceEnvironment } from './service-environment.ts';
 import { takenPort } from './taken-port.ts';
 import { requireSafeTables } from './topology-tables.ts';
 
@@ -66,39 +63,32 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
   requireCommands(app);
   requireProgram('haproxy', around.shell['PATH'] ?? '');
   const routerPorts = await prepareRouterPorts(preparation);
-  const { database, urls, readUrls = {}, migratorUrl, replicas = [] } = await prepareDatabase(preparation);
+  const {
+    database,
+    urls,
+    readUrls = {},
+    migratorUrl,
+    migratorReadUrl,
+    replicas = [],
+  } = await prepareDatabase(preparation);
   if (preparation.standing === undefined) await requireSafeTables(app, around);
   const ledger = await prepareLedger(preparation, migratorUrl);
-  const own = await resolveEnvironments(app, around);
-  const base = baseEnvironment(around);
-  const given = Object.fromEntries(
-    await Promise.all(
-      app.services.map(async (service): Promise<[string, Record<string, string>]> => [
-        service.name,
-        {
-          // A file may set it to something else.
-          ...defined({ DATABASE_READ_URL: readUrls[service.name] }),
-          ...own[service.name],
-          ROUTER_URL: callsUrl(app, routerPorts.routerPort),
-          ...defined({ DATABASE_URL: urls[service.name], LEDGER_URL: ledger?.url }),
-          ...(await handOverVariables(service, around.state)),
-        },
-      ]),
-    ),
+  const common = { routerPort: routerPorts.routerPort, ledgerUrl: ledger?.url };
+  const resolved = await Promise.all(
+    app.services.map(async (service) => {
+      const endpoints = { ...common, databaseUrl: urls[service.name], readUrl: readUrls[service.name] };
+      return { service, ...(await serviceEnvironment(app, service, endpoints, around)) };
+    }),
   );
-  const environments = Object.fromEntries(
-    app.services.map((service) => [
-      service.name,
-      { ...base, ...databaseParts(urls[service.name]), ...given[service.name], ...endVariable(service) },
-    ]),
-  );
+  const environments = Object.fromEntries(resolved.map(({ service, all }) => [service.name, all]));
   const migrations = await prepareMigrations(preparation, migratorUrl, replicas);
-  const command = migrationCommand(app, environments, migratorUrl);
+  const asMigrator = { ...common, databaseUrl: migratorUrl, readUrl: migratorReadUrl };
+  const command = await migrationCommand(app, asMigrator, around);
   const migrationSet = migrations?.set.id ?? command?.id;
   const contract = contractOf(preparation, migrations);
-  const templates = app.services.map((service) => [
+  const templates = resolved.map(({ service, significant }) => [
     service.name,
-    templateOf(service, given[service.name] ?? {}, { restarts: restarts[service.name] ?? 0, contract }),
+    templateOf(service, significant, { restarts: restarts[service.name] ?? 0, contract }),
   ]);
   // The router reads it when it needs it, since it is renewed: here it is only judged.
   await machineCertificate(around.state, app);
@@ -187,10 +177,11 @@ async function routerPort(
  * were started before it are known.
  */
 function templateOf(
-  { run, stateful, isWorker }: Service,
+  service: Service,
   env: Readonly<Record<string, string>>,
   revision: { readonly restarts: number; readonly contract: string | undefined },
 ): string {
+  const { run, stateful, isWorker } = service;
   const sorted = Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return digest({
     run,
@@ -198,6 +189,7 @@ function templateOf(
     ...revision,
     stateful: stateful !== undefined,
     ...defined({ isWorker }),
+    ...(getsDatabaseParts(service) ? {} : { databaseVariables: 'url' }),
   });
 }
 
@@ -213,23 +205,6 @@ function structureOf(
   }));
   const secure = tls === undefined ? {} : { tls: { port: tlsPort, redirect: tls.redirect } };
   return digest({ host, port, ...secure, ...defined({ trustedProxies }), routes, services });
-}
-
-/** What the instances of a service that hands sessions over are told, less the port of each. */
-async function handOverVariables(
-  { name, stateful }: Service,
-  state: StateFolder,
-): Promise<Record<string, string>> {
-  if (stateful?.handoff !== true) return {};
-  return sessionVariables(stateful, await sessionTokenFile(state, name), stateful.drain);
-}
-
-/**
- * How long an instance has after SIGTERM. Not part of what it is started from, which has the drain time in its place: an
- * instance that runs is not replaced for how it will end.
- */
-function endVariable({ stateful, stop }: Service): Record<string, string> {
-  return stateful?.handoff === true ? { HOLDFAST_SESSION_DRAIN: String(stop) } : {};
 }
 
 function digest(value: unknown): string {

@@ -1,0 +1,38 @@
+/** Where the router, the replicas and the ledger of an application listen, for a process that is not its controller. */
+import type { App } from '../../app/model.ts';
+import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
+import { readIfThere } from '../json-file.ts';
+import { keptPorts } from './kept-ports.ts';
+import { ledgerFiles, ledgerUrl } from './prepared-ledger.ts';
+import { DATABASE_PROXY, LEDGER, ROUTER, type ProcessRecord } from './process-record.ts';
+import type { Endpoints } from './service-environment.ts';
+import type { StateFolder } from './state-folder.ts';
+import { survivors } from './survivors.ts';
+
+/** @param databaseUrl the URL for writes; the URL for reads gets the same account */
+export async function runningEndpoints(
+  app: App,
+  state: StateFolder,
+  databaseUrl: string | undefined,
+): Promise<Endpoints> {
+  const running = new Map<string, ProcessRecord>(
+    (await survivors(state)).map(({ record }) => [record.id, record]),
+  );
+  const readPort = running.get(DATABASE_PROXY)?.sessionPort;
+  return {
+    routerPort: running.get(ROUTER)?.port ?? app.router.port,
+    databaseUrl,
+    readUrl:
+      databaseUrl === undefined || readPort === undefined
+        ? undefined
+        : connectionUrl({ ...parseConnectionUrl(databaseUrl), port: readPort }),
+    ledgerUrl: app.ledger && (await ledgerEndpoint(state, running.get(LEDGER)?.port)),
+  };
+}
+
+/** A ledger that is restarting comes back on its kept port, and its client retries until then. */
+async function ledgerEndpoint(state: StateFolder, running: number | undefined): Promise<string | undefined> {
+  const port = running ?? (await keptPorts(state.ports))[LEDGER];
+  const token = await readIfThere(ledgerFiles(state).token);
+  return port === undefined || token === undefined ? undefined : ledgerUrl(port, token);
+}

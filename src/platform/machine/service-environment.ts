@@ -1,0 +1,60 @@
+/** The environment of a service. Its instances, `holdfast run` and the command of `migrations.run` all get it from here. */
+import { getsDatabaseParts } from '../../app/database-variables.ts';
+import { defined } from '../../app/defined.ts';
+import type { App, Service } from '../../app/model.ts';
+import { sessionVariables } from '../../protocol/session-variables.ts';
+import { callsUrl } from './calls-url.ts';
+import { databaseParts } from './database-variables.ts';
+import { baseEnvironment, resolveEnvironment, type Surroundings } from './environment.ts';
+import { sessionTokenFile } from './session-token.ts';
+import type { StateFolder } from './state-folder.ts';
+
+/** Where a process finds the other parts. The URLs contain secrets; those of the database name the account to use. */
+export interface Endpoints {
+  readonly routerPort: number;
+  readonly databaseUrl: string | undefined;
+  readonly readUrl: string | undefined;
+  readonly ledgerUrl: string | undefined;
+}
+
+export interface ServiceEnvironment {
+  /** Everything except what differs between processes: `INSTANCE`, `HOST` and the ports. */
+  readonly all: Readonly<Record<string, string>>;
+  /** The variables whose change replaces the instances. */
+  readonly significant: Readonly<Record<string, string>>;
+}
+
+/** @throws UserError for a value of `env` that is not available */
+export async function serviceEnvironment(
+  app: App,
+  service: Service,
+  { routerPort, databaseUrl, readUrl, ledgerUrl }: Endpoints,
+  around: Surroundings,
+): Promise<ServiceEnvironment> {
+  const significant = {
+    // The file may override it.
+    ...defined({ DATABASE_READ_URL: readUrl }),
+    ...(await resolveEnvironment(app, service, around)),
+    ROUTER_URL: callsUrl(app, routerPort),
+    ...defined({ DATABASE_URL: databaseUrl, LEDGER_URL: ledgerUrl }),
+    ...(await handoffVariables(service, around.state)),
+  };
+  const parts = getsDatabaseParts(service) ? databaseParts(databaseUrl) : {};
+  return {
+    significant,
+    all: { ...baseEnvironment(around), ...parts, ...significant, ...stopVariable(service) },
+  };
+}
+
+async function handoffVariables(
+  { name, stateful }: Service,
+  state: StateFolder,
+): Promise<Record<string, string>> {
+  if (stateful?.handoff !== true) return {};
+  return sessionVariables(stateful, await sessionTokenFile(state, name), stateful.drain);
+}
+
+/** How long an instance has after SIGTERM. It is not significant: a running instance is not replaced for how it will stop. */
+function stopVariable({ stateful, stop }: Service): Record<string, string> {
+  return stateful?.handoff === true ? { HOLDFAST_SESSION_DRAIN: String(stop) } : {};
+}
