@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { AppFolder } from '../support/app-folder.ts';
+import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { instanceOf, statusWhen } from './support.ts';
 
@@ -11,10 +12,12 @@ const WORKER = `process.on('SIGTERM', () => {
   require('node:fs').writeFileSync(process.env.INSTANCE, String(process.env.PORT));
   process.exit();
 });
+process.on('SIGUSR2', () => process.exit(0));
+console.log('started ' + process.pid);
 setInterval(() => undefined, 1_000);
 `;
 
-test('a worker is kept at its number, asked nothing, and may finish its work', async () => {
+test('a worker is kept at its number, asked nothing, may exit with 0, and may finish its work', async () => {
   const yaml = `name: shop
 services:
   web: { run: "${services.counter}", instances: { min: 1 } }
@@ -29,7 +32,28 @@ services:
     const { pid, state } = instanceOf(status, 'mail-1');
     return state === 'ready' && pid !== first.pid;
   });
+  for (let exits = 0; exits < 2; exits += 1) {
+    const { pid } = instanceOf(await app.status(), 'mail-1');
+    const seenAt = Date.now();
+    await eventually(
+      'it has worked for a second',
+      async () => Date.now() - seenAt > 1_000 && (await hasStarted(app, pid)),
+    );
+    process.kill(pid ?? 0, 'SIGUSR2');
+    await statusWhen(app, 'it is restarted after exit code 0', (status) => {
+      const next = instanceOf(status, 'mail-1');
+      return next.state === 'ready' && next.pid !== pid;
+    });
+    const { failures, failed } = instanceOf(await app.status(), 'mail-1');
+    assert.deepEqual([failures, failed], [0, false]);
+  }
+  const last = instanceOf(await app.status(), 'mail-1');
+  await eventually('it handles signals', () => hasStarted(app, last.pid));
   await app.must('down');
   const left = ['mail-1', 'mail-2'].map((id) => readFile(join(app.path, id), 'utf8'));
   assert.deepEqual(await Promise.all(left), ['undefined', 'undefined'], 'no port is given');
 });
+
+async function hasStarted(app: AppFolder, pid: number | null): Promise<boolean> {
+  return (await readFile(join(app.state.logs, 'mail-1.log'), 'utf8')).includes(`started ${pid}\n`);
+}

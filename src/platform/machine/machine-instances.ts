@@ -14,6 +14,7 @@ import type { ProcessRecord } from './process-record.ts';
 import type { ProcessTable } from './process-table.ts';
 import { shellCommand } from './shell-command.ts';
 import { whyNotReady } from './why-not-ready.ts';
+import { NO_PORT } from './worker-exit.ts';
 import { WorkerWatch } from './worker-watch.ts';
 
 /** What one instance is started from. */
@@ -32,8 +33,6 @@ export interface InstanceSpec {
 }
 
 const HOST = '127.0.0.1';
-/** Of the record of a worker. */
-const NO_PORT = 0;
 
 export class MachineInstances {
   readonly #table: ProcessTable;
@@ -156,9 +155,7 @@ export class MachineInstances {
     }
     const changed = (): void => void this.#changed(record);
     const watch =
-      record.port === NO_PORT
-        ? new WorkerWatch(record.startedAt, changed)
-        : new HealthWatch(record, health, changed);
+      record.port === NO_PORT ? new WorkerWatch(record, changed) : new HealthWatch(record, health, changed);
     this.#watches.set(record.id, { mark: record.mark, watch });
     return watch.report;
   }

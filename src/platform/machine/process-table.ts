@@ -11,6 +11,7 @@ import { failuresAfter } from '../../scaling/backoff.ts';
 import { openLog } from './log-file.ts';
 import { findMarked, identify, isAlive, MARK, type ProcessIdentity } from '../process-identity.ts';
 import { readRecords, removeRecord, writeRecord, type ProcessRecord } from './process-record.ts';
+import { CLEAN_EXIT, describeExit } from './worker-exit.ts';
 
 export interface Command {
   readonly program: string;
@@ -190,11 +191,12 @@ export class ProcessTable {
     if (record === undefined || record.exitedAt !== undefined) return;
     for (const left of findMarked(record.mark)) kill(left.pid, 'SIGKILL');
     const exitedAt = this.#now();
+    const how = record.stopReason ?? describeExit(record, exit, exitedAt);
     const remembered = this.#remember({
       ...record,
       exitedAt,
-      exit: record.stopReason ?? exit,
-      failures: failuresAt(record, exitedAt),
+      exit: how,
+      failures: how === CLEAN_EXIT ? 0 : failuresAt(record, exitedAt),
     });
     // Users wait for what follows from it; a controller that does not find it written sees by itself that it has ended.
     for (const listener of this.#listeners) listener();

@@ -1,17 +1,17 @@
 /** Watches a worker, which can be asked nothing: it is ready once it has not ended for a moment. */
 import type { HealthReport } from './health-watch.ts';
-
-/** What can't start ends sooner, mostly; ms. */
-const ALIVE_AFTER = 1_000;
+import type { ProcessRecord } from './process-record.ts';
+import { CLEAN_EXIT, WORKER_STARTED_AFTER } from './worker-exit.ts';
 
 export class WorkerWatch {
   readonly #timer: NodeJS.Timeout;
   #report: HealthReport;
 
-  /** @param startedAt ms since the epoch */
-  constructor(startedAt: number, onChange: () => void) {
+  constructor({ startedAt, lastExit }: ProcessRecord, onChange: () => void) {
     this.#report = { hung: false, since: startedAt };
-    const left = Math.max(0, Math.min(ALIVE_AFTER, startedAt + ALIVE_AFTER - Date.now()));
+    // Otherwise an application whose workers exit every few seconds would hardly ever be ready.
+    const wait = lastExit === CLEAN_EXIT ? 0 : WORKER_STARTED_AFTER;
+    const left = Math.max(0, Math.min(wait, startedAt + wait - Date.now()));
     this.#timer = setTimeout(() => {
       this.#report = { ready: true, hung: false, since: Date.now() };
       onChange();
