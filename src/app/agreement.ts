@@ -241,7 +241,8 @@ function aboutMigrationCommand(
 ): Finding[] {
   const services = keysOf(valueAt(data, 'services'));
   const path = ['migrations'];
-  if (run === undefined) return refused(data, path, ['service'], 'it is about the command of migrations.run');
+  if (run === undefined)
+    return refused(data, path, ['service', 'timeout'], 'it is about the command of migrations.run');
   return [
     ...refused(data, path, ['path'], 'the command of migrations.run migrates, not files'),
     ...(typeof service !== 'string' || services.includes(service)

@@ -63,6 +63,9 @@ export const migrations = group('path, run, image, configMap', {
   service: label
     .optional()
     .describe('The service whose environment and image that command gets; without it the first one.'),
+  timeout: durationWithin('1s', '576h', '10m')
+    .optional()
+    .describe('How long that command may run before it is stopped and has failed; no limit without it.'),
   image: imageName.optional().describe('The image that has the files in /migrations, for a cluster.'),
   configMap: objectName('the name of a ConfigMap')
     .optional()

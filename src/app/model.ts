@@ -184,6 +184,8 @@ export interface Migrations {
   /** The command that migrates in place of files, with the environment of `service` or else the first one. */
   readonly run?: string;
   readonly service?: string;
+  /** How long the command may run, in ms. */
+  readonly timeout?: number;
   /** On a cluster at most one of these has the files; with neither they are brought when it is deployed. */
   readonly image?: string;
   readonly configMap?: string;

@@ -28,7 +28,10 @@ export function describeProblems(status: ShownStatus, options: CommonOptions = {
   const others = status.waiting.filter(({ reason }) => !problem.includes(reason));
   const lines = others.map(({ part, reason }) => `  ${part}: ${reason}`);
   const failing = status.services.find((service) => service.ready < service.wanted)?.name;
-  const next = failing === undefined ? 'holdfast status' : `holdfast logs ${failing}`;
+  const next =
+    failing === undefined || status.migrations.state === 'running'
+      ? 'holdfast status'
+      : `holdfast logs ${failing}`;
   return [
     'Not everything is ready:',
     ...(problem === '' ? [] : [problem]),

@@ -96,6 +96,9 @@ export function isDecided(status: ShownStatus, services?: readonly string[]): bo
   return blocked || parts.every((part) => part.done || part.failed);
 }
 
+/** Migrations that run this long are reported, and again whenever their time has doubled; ms. */
+const FIRST_REMINDER = 5_000;
+
 export class Progress {
   readonly #stream: NodeJS.WriteStream;
   readonly #paint: Paint;
@@ -106,6 +109,9 @@ export class Progress {
   /** Failures may alternate, as those of an image do that can't be had. */
   readonly #said = new Map<string, Set<string>>();
   #frame = 0;
+  /** How long the migrations have to run for the next reminder; ms. */
+  #remindAfter = FIRST_REMINDER;
+  #migratingSince: number | undefined;
 
   constructor(stream: NodeJS.WriteStream) {
     this.#stream = stream;
@@ -121,6 +127,7 @@ export class Progress {
       if (!done) this.#doneAt.delete(name);
       else if (!this.#doneAt.has(name)) this.#doneAt.set(name, Date.now());
     }
+    this.#remindOfMigrations(status);
     this.#frame++;
     if (this.#picture) this.#picture.draw(parts.map((part) => this.#line(part)).join('\n'));
     else for (const part of parts) this.#sayOnce(part);
@@ -131,6 +138,16 @@ export class Progress {
     const line = `  ${this.#paint('yellow', text)}`;
     if (this.#picture) this.#picture.leave(line);
     else this.#stream.write(`${line}\n`);
+  }
+
+  /** Without a terminal nothing else shows a command that hangs, and a terminal cuts off the end of the line. */
+  #remindOfMigrations({ migrations, waiting }: ShownStatus): void {
+    const reason = waiting.find(({ part }) => part === 'migrations')?.reason;
+    if (migrations.state !== 'running' || reason === undefined) return;
+    this.#migratingSince ??= Date.now();
+    if (Date.now() - this.#migratingSince < this.#remindAfter) return;
+    this.#remindAfter *= 2;
+    this.note(`migrations: ${reason}`);
   }
 
   #line(part: PartProgress): string {

@@ -60,9 +60,10 @@ interface Showing {
   readonly context: VerbContext;
 }
 
-async function show(found: ShownStatus, { watched, options, context }: Showing): Promise<void> {
+async function show(found: ShownStatus, showing: Showing): Promise<void> {
+  const { options, context } = showing;
   if (options.json === true) printJson(context, found);
-  else print(context, await pictureOf(found, watched, context));
+  else print(context, await pictureOf(found, showing));
 }
 
 async function watch(showing: Showing): Promise<number> {
@@ -70,7 +71,7 @@ async function watch(showing: Showing): Promise<number> {
   const picture = context.stdout.isTTY && options.json !== true ? new LivePicture(context.stdout) : undefined;
   while (!context.interrupted.aborted) {
     const found = await watched.look();
-    if (picture) picture.draw(await pictureOf(found, watched, context));
+    if (picture) picture.draw(await pictureOf(found, showing));
     else await show(found, showing);
     await sleep(WATCH_INTERVAL, undefined, { signal: context.interrupted }).catch(() => undefined);
   }
@@ -78,13 +79,18 @@ async function watch(showing: Showing): Promise<number> {
 }
 
 /** The status, and the last output of what fails. */
-async function pictureOf(found: ShownStatus, watched: Watched, context: VerbContext): Promise<string> {
+async function pictureOf(found: ShownStatus, { watched, options, context }: Showing): Promise<string> {
   const paint = painter(context.stdout);
   const failing = found.services
     .flatMap((service) => service.instances)
     .filter((instance) => (instance.failures > 0 || instance.failed) && instance.state !== 'ready')
     .map((instance) => instance.id);
-  const broken = found.database.state === 'failed' ? ['database', ...failing] : failing;
+  const broken = [
+    ...(found.database.state === 'failed' ? ['database'] : []),
+    // On a machine the status itself has the last line of a command.
+    ...(found.migrations.state === 'running' && options.context !== undefined ? ['migrations'] : []),
+    ...failing,
+  ];
   const outputs = broken.map(async (id) => {
     const lines = await watched.lastOutput(id, LAST_LINES);
     return [`\nlast lines of ${id}`, ...lines.map((line) => paint('dim', `  ${line}`))].join('\n');

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { AppFolder } from '../support/app-folder.ts';
 import { services } from '../support/services.ts';
 import { query } from './application-database.ts';
+import { statusWhen } from './support.ts';
 
 const SHOP = `name: shop
 services:
@@ -31,6 +32,11 @@ await db.query('CREATE TABLE IF NOT EXISTS runs (id INT AUTO_INCREMENT PRIMARY K
 await db.query('INSERT INTO runs (who, colour) VALUES (?, ?)', [process.env.INSTANCE, process.env.COLOUR ?? '']);
 await db.end();
 if (process.env.COLOUR === 'red') throw new Error('never red');
+if (process.env.COLOUR === 'grey') {
+  process.on('SIGTERM', () => process.exit(0));
+  console.log('all migrated');
+  setInterval(() => undefined, 1_000);
+}
 `;
 
 test('a framework that migrates by itself', async (t) => {
@@ -75,6 +81,26 @@ test('a framework that migrates by itself', async (t) => {
     await app.must('migrate', 'run');
     assert.deepEqual((await runs('migrations')).slice(-2), ['red', 'green']);
   });
+
+  await t.test(
+    'a command that hangs is shown with its output, and fails at a time limit that is set meanwhile',
+    async () => {
+      const before = app.pids();
+      await app.edit('green', 'grey');
+      await app.must('migrate', 'run', '--no-wait');
+      await statusWhen(app, 'the command is reported', ({ waiting }) =>
+        waiting.some(({ reason }) => /running for .*"all migrated".*kill -TERM -\d+/.test(reason)),
+      );
+      await app.edit('service: shop', 'service: shop, timeout: 1s');
+      const up = await app.run(['up', '--detach']);
+      assert.equal(up.code, 1);
+      assert.match(up.stderr, /node migrate\.mjs: stopped after 1(\.0)? s \(migrations\.timeout\)/);
+      assert.deepEqual(app.pids(), before);
+      await app.edit(', timeout: 1s', '');
+      await app.edit('grey', 'green');
+      await app.must('migrate', 'run');
+    },
+  );
 
   await t.test(
     'a single command gets the same and what its caller has, with the rights of the service or of the migrator',

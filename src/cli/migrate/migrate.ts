@@ -193,6 +193,8 @@ async function statusOfApplication(options: CommonOptions, context: VerbContext)
     // On a cluster the number of files in an image is not known.
     print(context, applied + pending === 0 ? state : `${state}: ${applied} applied, ${pending} pending`);
     if ('problem' in migrations && migrations.problem !== undefined) print(context, migrations.problem);
+    else if (migrations.state === 'running')
+      for (const { part, reason } of status?.waiting ?? []) if (part === 'migrations') print(context, reason);
   }
   return ['applied', 'none'].includes(migrations.state) ? 0 : EXIT_FAILED;
 }

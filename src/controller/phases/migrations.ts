@@ -58,7 +58,8 @@ function obstacleTo(set: string, input: PhaseInput): string | undefined {
   if (database.state !== 'ready') return 'wait for the database';
   if (migrations.set === set) return undefined;
   if (migrations.state !== 'running') return waitsForContract(input);
-  return `wait for the run before${migrations.problem === undefined ? '' : `, which ${migrations.problem}`}`;
+  if (migrations.problem !== undefined) return `wait for the run before, which ${migrations.problem}`;
+  return `wait for the run before${migrations.progress === undefined ? '' : `: ${migrations.progress}`}`;
 }
 
 /** At the first installation nobody is there who would need what a contract takes away. */

@@ -43,6 +43,8 @@ export class MachineMigrations {
   #running: Promise<void> | undefined;
   /** A command that is under way began before the last change of its program, which may bring more. */
   #isOutdated = false;
+  /** The desired `migrations.timeout`; ms. */
+  #timeout: number | undefined;
 
   /** `shadow` says where what is pending is tried first, `place` where a command runs. */
   constructor(shadow: ShadowSettings, place: CommandPlace, onChange: () => void) {
@@ -54,6 +56,7 @@ export class MachineMigrations {
   observe(prepared: MachinePrepared): MigrationsObservation {
     const contract = this.#contract === undefined ? {} : { contract: this.#contract };
     const { migrationSet, migrations } = prepared;
+    this.#timeout = prepared.app.migrations?.timeout;
     if (migrationSet === undefined) return { state: 'none', applied: 0, pending: 0, ...contract };
     if (this.#last.set !== migrationSet && this.#running === undefined)
       return { state: 'unknown', applied: 0, pending: migrations?.set.files.length ?? 0, ...contract };
@@ -141,7 +144,7 @@ export class MachineMigrations {
       this.#onChange();
     };
     const done = await this.#tried((signal) =>
-      runMigrationCommand(command, this.#place, { signal, progress }),
+      runMigrationCommand(command, this.#place, { signal, progress, timeout: () => this.#timeout }),
     );
     if (done === undefined) this.#contract = { set: command.id, state: 'none', files: [] };
     if (this.#isOutdated) this.#last = { state: 'unknown', applied: 0, pending: 0 };
