@@ -3,6 +3,7 @@ import { request } from 'node:http';
 import { defined } from '../app/defined.ts';
 import { OperationError, UserError } from '../app/failure.ts';
 import type { MachineControl, ShownStatus } from '../controller/control.ts';
+import type { Build } from '../platform/own-build.ts';
 
 /** No controller listens on the socket. */
 export class NotRunning extends Error {
@@ -31,10 +32,11 @@ const PACE = 80;
 
 /** Asks the controller that listens on the socket at `path`. Throws NotRunning, UserError or OperationError. */
 export function controlClient(path: string): MachineControl {
-  // What the controller of this very version answers has these types.
-  const get = async <T>(target: string): Promise<T> => (await call(path, 'GET', target)) as T;
+  // Every release responds with these types, or with fewer of their optional fields.
+  const get = async <T>(target: string): Promise<T> =>
+    (await call(path, { method: 'GET', path: target })) as T;
   const post = async <T = ShownStatus | null>(target: string, body: object = {}): Promise<T> =>
-    (await call(path, 'POST', target, body)) as T;
+    (await call(path, { method: 'POST', path: target, body })) as T;
   return {
     pace: PACE,
     status: async (detail = 'brief') =>
@@ -53,8 +55,17 @@ export function controlClient(path: string): MachineControl {
   };
 }
 
-async function call(socketPath: string, method: string, path: string, body?: unknown): Promise<unknown> {
-  const { status, text } = await exchange(socketPath, { method, path, body });
+/** Undefined for a controller before 0.3.0, which lacks the route. Throws as the client does. @param timeout in ms */
+export async function controllerBuild(path: string, timeout = QUESTION_TIMEOUT): Promise<Build | undefined> {
+  const response = await exchange(path, { method: 'GET', path: '/version', timeout });
+  return response.status === 404 ? undefined : (resultOf(response) as Build);
+}
+
+async function call(socketPath: string, sent: Exchange): Promise<unknown> {
+  return resultOf(await exchange(socketPath, sent));
+}
+
+function resultOf({ status, text }: { status: number; text: string }): unknown {
   const answer: unknown = JSON.parse(text);
   if (status < 400) return answer;
   const { error, kind } = answer as { error?: string; kind?: string };
@@ -65,14 +76,14 @@ async function call(socketPath: string, method: string, path: string, body?: unk
 interface Exchange {
   readonly method: string;
   readonly path: string;
-  readonly body: unknown;
+  readonly body?: unknown;
+  readonly timeout?: number;
 }
 
 async function exchange(
   socketPath: string,
-  { method, path, body }: Exchange,
+  { method, path, body, timeout = method === 'GET' ? QUESTION_TIMEOUT : WISH_TIMEOUT }: Exchange,
 ): Promise<{ status: number; text: string }> {
-  const timeout = method === 'GET' ? QUESTION_TIMEOUT : WISH_TIMEOUT;
   return new Promise((resolve, reject) => {
     const headers = body === undefined ? {} : { 'content-type': 'application/json' };
     // A connection that was kept may be one that the controller closes just then, or of one that has ended.

@@ -2,18 +2,21 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { hostAndPort } from '../app/host-and-port.ts';
-import { UserError } from '../app/failure.ts';
+import { dotenvClashes } from '../app/dotenv-clashes.ts';
+import { messageOf, UserError } from '../app/failure.ts';
 import { loadApp } from '../app/load.ts';
 import type { App } from '../app/model.ts';
 import { findProgram, PACKAGES, type Program } from '../platform/programs.ts';
 import { isFree } from '../platform/machine/ports.ts';
 import { ROUTER } from '../platform/machine/process-record.ts';
-import { stateFolder } from '../platform/machine/state-folder.ts';
+import { stateFolder, type StateFolder } from '../platform/machine/state-folder.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import { survivors } from '../platform/machine/survivors.ts';
-import type { Finding } from './finding.ts';
+import { version } from '../platform/own-build.ts';
+import { dotenvFinding, type Finding } from './finding.ts';
 import { EXIT_FAILED, print, printJson } from './output.ts';
 import { painter, type Paint } from './render-status.ts';
+import { runningMismatch } from './running-version.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 /** How long a program may take to say its version; ms. */
@@ -44,9 +47,18 @@ function renderFinding({ check, ok, found, remedy }: Finding, paint: Paint): str
   return `${mark} ${check.padEnd(20)} ${found}${help}`;
 }
 
+/** The oldest Node that runs the package. For a checkout, `bin/holdfast.js` has switched to a newer one by now. */
+const OLDEST_NODE = 20;
+
 function nodeFinding(): Finding {
   const { node } = process.versions;
-  return { check: 'node', ok: Number(node.split('.')[0]) >= 22, found: node };
+  const ok = Number(node.split('.')[0]) >= OLDEST_NODE;
+  return {
+    check: 'node',
+    ok,
+    found: node,
+    ...(ok ? {} : { remedy: `install Node ${OLDEST_NODE} or newer` }),
+  };
 }
 
 function programFindings(context: VerbContext): Promise<Finding>[] {
@@ -77,13 +89,30 @@ async function appFindings(options: CommonOptions, context: VerbContext): Promis
     const state = stateFolder(folder);
     await checkStateFolder(state);
     const runs = (await survivors(state)).some(({ record }) => record.id === ROUTER);
-    return [{ check: 'file', ok: true, found: file }, await portFinding(app, runs)];
+    const clashes = (await dotenvClashes(app, folder)).map(dotenvFinding);
+    return [
+      { check: 'file', ok: true, found: file },
+      await portFinding(app, runs),
+      await versionFinding(state),
+      ...clashes,
+    ];
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     const none = options.app === undefined && error.message.includes('holdfast init');
     return none
       ? [{ check: 'file', ok: true, found: 'none here; write one: holdfast init' }]
       : [{ check: 'file', ok: false, found: error.message }];
+  }
+}
+
+async function versionFinding(state: StateFolder): Promise<Finding> {
+  const check = 'versions';
+  try {
+    const mismatch = await runningMismatch(state);
+    if (mismatch === undefined) return { check, ok: true, found: `Holdfast ${version()}` };
+    return { check, ok: false, found: mismatch.found, remedy: mismatch.remedy };
+  } catch (error) {
+    return { check, ok: false, found: messageOf(error), remedy: 'holdfast logs controller' };
   }
 }
 

@@ -6,7 +6,7 @@ import { endOrphans } from '../platform/machine/orphans.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import { ControllerLost, NotRunning } from './control-client.ts';
 import { print, printJson } from './output.ts';
-import { clientOf, placeOf, type Place } from './verb-context.ts';
+import { clientOf, findPlace, type Place } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 
 /** A controller that holds the lock but does not answer yet is asked again for so long; ms. */
@@ -15,7 +15,7 @@ const RETRY_INTERVAL = 100;
 
 /** @returns the exit code */
 export async function down(options: CommonOptions, context: VerbContext): Promise<number> {
-  const place = await placeOf(options, context);
+  const place = await findPlace(options, context);
   if (await endRemoved(place, context)) return finish('Everything has ended.', options, context);
   await checkStateFolder(place.state);
   const client = await clientOf(place);

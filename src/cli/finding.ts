@@ -6,3 +6,8 @@ export interface Finding {
   /** What to do about it. */
   readonly remedy?: string;
 }
+
+/** It does not fail `doctor`, because the application may want Holdfast's values. */
+export function dotenvFinding(clash: string): Finding {
+  return { check: '.env', ok: true, found: `warning: ${clash}` };
+}

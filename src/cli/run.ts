@@ -11,6 +11,7 @@ import { serviceEnvironment } from '../platform/machine/service-environment.ts';
 import { stateFolder } from '../platform/machine/state-folder.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import { databaseOf } from './application-database.ts';
+import { warnOfOtherController } from './running-version.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 export interface RunCommandOptions extends CommonOptions {
@@ -65,6 +66,7 @@ async function environmentOf(
 ): Promise<NodeJS.ProcessEnv> {
   const state = stateFolder(folder);
   await checkStateFolder(state);
+  await warnOfOtherController(state, context);
   const around = { folder, state, shell: context.env };
   const mayChangeSchema = options.migrator === true || service.changesSchema === true;
   const user = mayChangeSchema ? migratorUser : serviceUser(service.name);

@@ -9,6 +9,7 @@ import { OperationError, UserError } from '../app/failure.ts';
 import { loadApp } from '../app/load.ts';
 import type { App } from '../app/model.ts';
 import type { MachineControl } from '../controller/control.ts';
+import type { NamedPhasePlan } from '../controller/plan.ts';
 import type { Status } from '../controller/status.ts';
 import { refuseOrphans } from '../platform/machine/orphans.ts';
 import { controlSocket, stateFolder } from '../platform/machine/state-folder.ts';
@@ -23,6 +24,7 @@ import { renderPlan } from './render-plan.ts';
 import { painter } from './render-status.ts';
 import type { RunningApplication } from './running-application.ts';
 import { removedText, type ApplicationPlace } from './application-place.ts';
+import { runningMismatch } from './running-version.ts';
 import { schemaHint } from './schema-hint.ts';
 import { shellValues } from './shell-values.ts';
 import { showOutput } from './show-output.ts';
@@ -65,10 +67,20 @@ export async function up(options: UpOptions, context: VerbContext): Promise<numb
 
 async function showPlan(target: Target, options: UpOptions, context: VerbContext): Promise<number> {
   const { planApplication } = await import('./running-application.ts');
-  const phases = (await planApplication(target)) ?? (await clientOf(target).preview(shellValues(target)));
+  const phases = (await planApplication(target)) ?? (await previewRunning(target, context));
   if (options.json === true) printJson(context, phases);
   else print(context, renderPlan(phases, painter(context.stdout)));
   return 0;
+}
+
+async function previewRunning(target: Target, context: VerbContext): Promise<readonly NamedPhasePlan[]> {
+  const mismatch = await runningMismatch(target.state);
+  if (mismatch !== undefined)
+    warn(
+      context,
+      `${mismatch.found}; ${mismatch.remedy}. This plan is the running controller's, which may not know every key of the file.`,
+    );
+  return clientOf(target).preview(shellValues(target));
 }
 
 async function foreground(
@@ -135,7 +147,9 @@ async function upDetached(target: Target, options: UpOptions, context: VerbConte
 async function applyToRunning(target: Target, options: UpOptions, context: VerbContext): Promise<number> {
   const client = clientOf(target);
   await reachController(client, context.interrupted);
-  await client.apply(shellValues(target)).catch(requireStillRunning);
+  // A new controller has just read the file, and must not run a migration command a second time.
+  if (!(await upgradeController(target, context)))
+    await client.apply(shellValues(target)).catch(requireStillRunning);
   const progress = new Progress(context.stderr);
   const limit = AbortSignal.timeout(
     DETACH_GRACE + Math.max(...target.app.services.map((s) => s.health.start)),
@@ -154,6 +168,26 @@ async function applyToRunning(target: Target, options: UpOptions, context: VerbC
   if (status === undefined) throw new OperationError('the running application does not say how it is');
   if (options.json !== true && isInForce) print(context, appliedWords(options, status), 'stderr');
   return report(status, target, { options, context });
+}
+
+/** Replaces a controller that runs other code. @returns whether this command has started the one that runs now */
+async function upgradeController(target: Target, context: VerbContext): Promise<boolean> {
+  const client = clientOf(target);
+  if ((await runningMismatch(target.state)) === undefined) return false;
+  const { stopOutdatedController } = await import('./replace-controller.ts');
+  const shell = await stopOutdatedController(target, context);
+  const started = shell && (await startController({ ...target, shell }));
+  if (started !== undefined) {
+    const quit = AbortSignal.any([started.gone, context.interrupted, AbortSignal.timeout(DETACH_GRACE)]);
+    while (!quit.aborted && (await statusOf(client)) === undefined) await sleep(LOOK_INTERVAL);
+    if (!started.gone.aborted) return true;
+    if (!started.wasTaken()) {
+      warn(context, 'the services run on without a controller until holdfast up succeeds');
+      throw await started.why();
+    }
+  }
+  await reachController(client, context.interrupted);
+  return false;
 }
 
 function appliedWords({ restart }: UpOptions, { state }: Status): string {

@@ -7,14 +7,22 @@ import { controlSocket, stateFolder, type StateFolder } from '../platform/machin
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 import { controlClient, NotRunning } from './control-client.ts';
+import { warnOfOtherController } from './running-version.ts';
 
 export interface Place {
   readonly folder: string;
   readonly state: StateFolder;
 }
 
+/** As `findPlace`, with a warning when the controller there is another version of Holdfast. */
+export async function placeOf(options: CommonOptions, context: VerbContext): Promise<Place> {
+  const place = await findPlace(options, context);
+  await warnOfOtherController(place.state, context);
+  return place;
+}
+
 /** Where the application is, without reading its file: a file that is wrong must not keep it from being ended. */
-export async function placeOf({ app, namespace }: CommonOptions, { cwd }: VerbContext): Promise<Place> {
+export async function findPlace({ app, namespace }: CommonOptions, { cwd }: VerbContext): Promise<Place> {
   if (namespace !== undefined)
     throw new UserError('--namespace is for a cluster; name its context too: --context NAME, or --context .');
   const folder = await folderOf(app, cwd);

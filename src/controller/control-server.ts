@@ -11,6 +11,7 @@ import { Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import { z } from 'zod';
 import { UserError } from '../app/failure.ts';
+import { ownBuild } from '../platform/own-build.ts';
 import type { MachineControl } from './control.ts';
 
 const applyBody = z.object({ shell: z.record(z.string(), z.string()) });
@@ -20,6 +21,8 @@ const restartBody = z.object({ service: z.string() });
 /** The API as a Hono application; testable without a socket. */
 export function controlApi(control: MachineControl): Hono {
   const api = new Hono();
+  const build = ownBuild();
+  api.get('/version', (c) => c.json(build));
   api.get('/status', async (c) => {
     const detail = c.req.query('full') === undefined ? 'brief' : 'full';
     return c.json((await control.status(detail)) ?? null);

@@ -1,7 +1,6 @@
 /** What drills do to processes of this machine. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { socketHost } from '../../app/host-and-port.ts';
@@ -49,48 +48,4 @@ export async function isRefused(address: string): Promise<boolean> {
   } finally {
     socket.destroy();
   }
-}
-
-/** A process as it was started. */
-export interface StartedProcess {
-  readonly pid: number;
-  readonly command: readonly string[];
-  /** May hold secrets. */
-  readonly env: Readonly<Record<string, string>>;
-}
-
-/** The process that has a file open, such as a lock. */
-export function holderOf(file: string): StartedProcess | undefined {
-  // The kernel names it without links.
-  const real = realpathSync(file);
-  const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && hasOpen(name, real));
-  if (pid === undefined) return undefined;
-  const entries = textsIn(`/proc/${pid}/environ`).map((entry): [string, string] => {
-    const at = entry.indexOf('=');
-    return [entry.slice(0, at), entry.slice(at + 1)];
-  });
-  return { pid: Number(pid), command: textsIn(`/proc/${pid}/cmdline`), env: Object.fromEntries(entries) };
-}
-
-function hasOpen(pid: string, file: string): boolean {
-  try {
-    const folder = `/proc/${pid}/fd`;
-    return readdirSync(folder).some((fd) => linkOf(`${folder}/${fd}`) === file);
-  } catch {
-    // Ended meanwhile, or another user's.
-    return false;
-  }
-}
-
-function linkOf(path: string): string | undefined {
-  try {
-    return readlinkSync(path);
-  } catch {
-    // Closed meanwhile.
-    return undefined;
-  }
-}
-
-function textsIn(file: string): string[] {
-  return readFileSync(file, 'utf8').split('\0').slice(0, -1);
 }

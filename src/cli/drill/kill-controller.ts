@@ -6,11 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, UserError } from '../../app/failure.ts';
 import { loadApp } from '../../app/load.ts';
 import type { MachineControl } from '../../controller/control.ts';
+import { holderOf, type StartedProcess } from '../../platform/machine/lock-holder.ts';
 import { fileSettings } from '../../platform/machine/settings-file.ts';
 import type { StateFolder } from '../../platform/machine/state-folder.ts';
 import { shellValues } from '../shell-values.ts';
 import { NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
-import { holderOf, type StartedProcess } from './drill-processes.ts';
 import { undoneBy } from './lease.ts';
 import { changeByPlan, changeByStart } from './restart-change.ts';
 

@@ -5,6 +5,7 @@ import { defined } from '../../app/defined.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import type { LedgerObservation } from '../observation.ts';
+import { ownBuild } from '../own-build.ts';
 import { ownCompiledCode, ownProgram } from '../own-program.ts';
 import { PreparationOutdated } from '../platform.ts';
 import type { DatabaseParts } from './database-parts.ts';
@@ -127,7 +128,10 @@ export class MachineLedger {
   }
 }
 
-/** Whatever it is started from. */
+/** Whatever it is started from, including Holdfast's code: an upgrade restarts it. */
 function templateOf(prepared: PreparedLedger): string {
-  return createHash('sha256').update(JSON.stringify(prepared)).digest('hex').slice(0, 16);
+  return createHash('sha256')
+    .update(JSON.stringify([prepared, ownBuild().code]))
+    .digest('hex')
+    .slice(0, 16);
 }

@@ -1,6 +1,5 @@
 /** The platform of one machine. It gives each step to the part that carries it out, and collects what the parts observe. */
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { createHash } from 'node:crypto';
 import { availableParallelism, tmpdir } from 'node:os';
 import { defined } from '../../app/defined.ts';
 import type { App } from '../../app/model.ts';
@@ -23,7 +22,7 @@ import { MachineRouter } from './machine-router.ts';
 import { prepare, type MachinePrepared } from './prepared.ts';
 import { removeAccount } from './prepared-database.ts';
 import { ProcessTable } from './process-table.ts';
-import type { StateFolder } from './state-folder.ts';
+import { scopeOf, type StateFolder } from './state-folder.ts';
 import { TableFiles } from './table-files.ts';
 import { whoseProcess } from './whose-process.ts';
 
@@ -60,7 +59,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   constructor(place: MachinePlace) {
     const { state, shell } = place;
     const searchPath = shell['PATH'] ?? '';
-    const scope = createHash('sha256').update(state.root).digest('hex').slice(0, 16);
+    const scope = scopeOf(state);
     const changed = (): void => this.#changed();
     this.#place = place;
     this.#shell = place.shell;

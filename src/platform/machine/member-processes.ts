@@ -6,6 +6,7 @@ import type { SeveralServers } from '../../app/several-servers.ts';
 import type { DatabaseAccounts } from '../../database/accounts.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
+import { ownBuild } from '../own-build.ts';
 import { ownCompiledCode, ownProgram } from '../own-program.ts';
 import { requireProgram } from '../programs.ts';
 import type { DatabaseParts } from './database-parts.ts';
@@ -30,8 +31,8 @@ export interface PreparedMembers {
 export const HOST = '127.0.0.1';
 /** Marks the record of an agent, by how its servers copy each other. A server that was started without one has to be started anew. */
 const AGENTS = { replication: 'agent', galera: 'galera' } as const;
-/** Raise one when an upgrade has to replace the running processes of an earlier release. */
-const REVISIONS = { agent: 2, proxy: 2 } as const;
+/** Raise it when an upgrade has to restart the proxy, which cuts its connections. Agents are replaced by every upgrade. */
+const PROXY_REVISION = 2;
 
 export async function startAgent(
   parts: DatabaseParts,
@@ -122,7 +123,7 @@ export function templateOf(id: string, prepared: PreparedMembers): string {
     ...member,
     ...(topology === 'galera' ? { group } : {}),
   }));
-  const revision = id === DATABASE_PROXY ? REVISIONS.proxy : REVISIONS.agent;
+  const revision = id === DATABASE_PROXY ? PROXY_REVISION : ownBuild().code;
   const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), revision, failoverTimeout]);
   return `${AGENTS[topology]}-${createHash('sha256').update(told).digest('hex').slice(0, 16)}`;
 }

@@ -31,7 +31,7 @@ import type { KeptPorts } from './kept-ports.ts';
 import type { PreparedDatabase } from './machine-database.ts';
 import { leaseIn } from './machine-record.ts';
 import { DATABASE, DATABASE_PROXY, isDatabaseServer, type ProcessRecord } from './process-record.ts';
-import type { ProcessTable } from './process-table.ts';
+import type { ProcessView } from './process-table.ts';
 import { generatedSecret, generatedValue } from './secret-store.ts';
 import { identityFile, type StateFolder } from './state-folder.ts';
 
@@ -51,7 +51,7 @@ export interface DatabasePreparation {
   readonly app: App;
   readonly around: Surroundings;
   readonly ports: KeptPorts;
-  readonly table: ProcessTable;
+  readonly table: ProcessView;
 }
 
 /** @throws UserError for what the file names and the machine does not have */
@@ -215,12 +215,12 @@ async function keepDatabaseName(state: StateFolder, name: string): Promise<void>
   if (kept === undefined) await writeFileSafely(file, `${name}\n`);
 }
 
-function runs(table: ProcessTable): boolean {
+function runs(table: ProcessView): boolean {
   return table.all().some(({ id }) => isDatabaseServer(id) && table.isRunning(id));
 }
 
 /** A server that runs for nobody would be forgotten; ending it is the user's decision. */
-function refuseLeftover(app: App, table: ProcessTable): void {
+function refuseLeftover(app: App, table: ProcessView): void {
   if ((app.database === undefined || app.database.topology === 'external') && runs(table))
     throw new UserError(
       'database.topology: a MariaDB of this application still runs here. End everything first (holdfast down), ' +

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { App } from '../../app/model.ts';
 import type { KeptPorts } from './kept-ports.ts';
 import { LEDGER } from './process-record.ts';
-import type { ProcessTable } from './process-table.ts';
+import type { ProcessView } from './process-table.ts';
 import { generatedSecret } from './secret-store.ts';
 import type { StateFolder } from './state-folder.ts';
 
@@ -42,7 +42,7 @@ interface Preparation {
   readonly app: App;
   readonly around: { readonly state: StateFolder };
   readonly ports: KeptPorts;
-  readonly table: ProcessTable;
+  readonly table: ProcessView;
 }
 
 export async function prepareLedger(

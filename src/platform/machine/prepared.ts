@@ -12,6 +12,7 @@ import type { App, Service } from '../../app/model.ts';
 import type { MigrationSet } from '../../migration/migration-set.ts';
 import { lastContract } from '../../migration/release-phase.ts';
 import { readMigrations } from '../../migration/source.ts';
+import { ownBuild } from '../own-build.ts';
 import type { Prepared, Standing } from '../platform.ts';
 import { requireProgram } from '../programs.ts';
 import type { Surroundings } from './environment.ts';
@@ -22,7 +23,7 @@ import { migrationCommand, type MigrationCommand } from './migration-command.ts'
 import { prepareDatabase } from './prepared-database.ts';
 import { ROUTER } from './process-record.ts';
 import { prepareLedger, type PreparedLedger } from './prepared-ledger.ts';
-import type { ProcessTable } from './process-table.ts';
+import type { ProcessView } from './process-table.ts';
 import { serviceEnvironment } from './service-environment.ts';
 import { takenPort } from './taken-port.ts';
 import { requireSafeTables } from './topology-tables.ts';
@@ -52,7 +53,7 @@ export interface Preparation {
   readonly restarts: Readonly<Record<string, number>>;
   readonly around: Surroundings;
   readonly ports: KeptPorts;
-  readonly table: ProcessTable;
+  readonly table: ProcessView;
   /** For an application in force. */
   readonly standing?: Standing<MachinePrepared>;
 }
@@ -204,7 +205,9 @@ function structureOf(
     stateful,
   }));
   const secure = tls === undefined ? {} : { tls: { port: tlsPort, redirect: tls.redirect } };
-  return digest({ host, port, ...secure, ...defined({ trustedProxies }), routes, services });
+  // Another Holdfast may write another configuration, so an upgrade reloads the router.
+  const { code } = ownBuild();
+  return digest({ host, port, ...secure, ...defined({ trustedProxies }), routes, services, code });
 }
 
 function digest(value: unknown): string {

@@ -27,6 +27,9 @@ export interface Command {
 export type NewRecord = Pick<ProcessRecord, 'id' | 'host' | 'port'> &
   Partial<Pick<ProcessRecord, 'service' | 'ordinal' | 'template' | 'role' | 'structure' | 'sessionPort'>>;
 
+/** For code that only reads. */
+export type ProcessView = Pick<ProcessTable, 'all' | 'get' | 'isRunning'>;
+
 /** How often adopted processes, whose end nobody reports, are looked at; ms. */
 const ADOPTED_POLL = 200;
 const END_POLL = 20;

@@ -89,6 +89,11 @@ export function identityFile({ processes }: StateFolder, id: string): string {
   return join(processes, `${id}.identity`);
 }
 
+/** Names the application among all of this machine. */
+export function scopeOf({ root }: StateFolder): string {
+  return createHash('sha256').update(root).digest('hex').slice(0, 16);
+}
+
 /** Where the control socket of a running application listens. */
 export function controlSocket(state: StateFolder): string {
   return join(state.sockets, 'control.sock');

@@ -1,0 +1,106 @@
+/**
+ * Stops a controller that runs other code than this CLI, so that `up` can start its own. It gets SIGKILL: on any other signal a
+ * controller stops the whole application, and it is built to be killed at any moment (docs/decisions/0060-upgrade-by-up.md).
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { OperationError, UserError } from '../app/failure.ts';
+import type { App } from '../app/model.ts';
+import { lockFile } from '../platform/file-lock.ts';
+import { holderOf, type StartedProcess } from '../platform/machine/lock-holder.ts';
+import { controlSocket } from '../platform/machine/state-folder.ts';
+import { inheritedShell, requireStartable } from '../platform/machine/successor.ts';
+import { survivors } from '../platform/machine/survivors.ts';
+import { MIGRATIONS } from '../platform/machine/migration-command.ts';
+import { isAlive } from '../platform/process-identity.ts';
+import type { ControllerMismatch } from '../platform/version-mismatch.ts';
+import type { ApplicationPlace } from './application-place.ts';
+import { controlClient } from './control-client.ts';
+import { runningMismatch } from './running-version.ts';
+import { print } from './output.ts';
+import { shellValues } from './shell-values.ts';
+import type { VerbContext } from './verb.ts';
+
+/** How long migrations in progress are waited for, and how often they are polled; ms. */
+const MIGRATIONS_TIMEOUT = 60_000;
+const POLL = 200;
+/** How long the kernel may take to release the lock of a killed process; s. */
+const RELEASE_TIMEOUT = 10;
+
+type Target = ApplicationPlace & { readonly app: App };
+
+/**
+ * @returns the environment for the new controller, or undefined when another `up` has replaced the old one meanwhile
+ * @throws UserError or OperationError, with the old controller still running
+ */
+export async function stopOutdatedController(
+  target: Target,
+  context: VerbContext,
+): Promise<Record<string, string> | undefined> {
+  const { app, state } = target;
+  // The process is identified before its version is asked, so a successor that another `up` has started is never killed.
+  const old = holderOf(state.lock);
+  const mismatch = await runningMismatch(state);
+  if (mismatch === undefined) return undefined;
+  if (old === undefined)
+    throw new OperationError(
+      `${mismatch.found}. Its process can't be seen from here, so it was not replaced.`,
+    );
+  requireReplaceable(old, mismatch);
+  const shell = { ...(await inheritedShell(old, target)), ...shellValues(target) };
+  await requireStartable(app, { ...target, shell });
+  await untilNoMigration(target, mismatch, context);
+  if (!isAlive(old)) return undefined;
+  const terminal = old.command.includes('controller')
+    ? ''
+    : ' It ran in a terminal; the new one runs in the background (holdfast logs -f, holdfast down).';
+  print(
+    context,
+    `Replacing the controller (pid ${old.pid}): ${mismatch.found}. Services keep running.${terminal}`,
+    'stderr',
+  );
+  process.kill(old.pid, 'SIGKILL');
+  const lock = await lockFile({
+    path: state.lock,
+    searchPath: shell['PATH'] ?? '',
+    waitSeconds: RELEASE_TIMEOUT,
+  });
+  await lock?.close();
+  if (isAlive(old)) throw new OperationError(`the old controller (pid ${old.pid}) did not stop`);
+  return shell;
+}
+
+function requireReplaceable(
+  { pid, env }: StartedProcess,
+  { found, remedy, isNewer }: ControllerMismatch,
+): void {
+  if (isNewer)
+    throw new UserError(
+      `${found}. up does not replace a newer controller: ${remedy}. To downgrade, run kill -KILL ${pid}, then holdfast up.`,
+    );
+  // By default systemd stops every process of a unit when its main process dies.
+  if (env['SYSTEMD_EXEC_PID'] === String(pid))
+    throw new UserError(
+      `${found}. The controller is the main process of a systemd unit, which would stop the whole application with it. ` +
+        `Give the unit KillMode=process and Restart=always, reload systemd, and run kill -KILL ${pid}.`,
+    );
+}
+
+/** SQL migrations run inside the controller, and a statement that is interrupted may need a person. A command outlives it. */
+async function untilNoMigration(
+  { state }: Target,
+  { found }: ControllerMismatch,
+  context: VerbContext,
+): Promise<void> {
+  const client = controlClient(controlSocket(state));
+  const limit = AbortSignal.any([AbortSignal.timeout(MIGRATIONS_TIMEOUT), context.interrupted]);
+  for (let isFirst = true; !limit.aborted; isFirst = false) {
+    const { migrations } = (await client.status()) ?? {};
+    if (![migrations?.state, migrations?.contract?.state].includes('running')) return;
+    if ((await survivors(state)).some(({ record }) => record.id === MIGRATIONS)) return;
+    if (isFirst) print(context, 'Waiting for the old controller to finish its migrations.', 'stderr');
+    await sleep(POLL);
+  }
+  throw new OperationError(
+    `${found}. It was not replaced; run holdfast up again when its migrations have finished.`,
+  );
+}
