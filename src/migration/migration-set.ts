@@ -72,6 +72,8 @@ export interface MigrationFile {
   readonly obstacles?: readonly string[];
   /** Why its text does not tell what another tool has done with it, with the place. */
   readonly unclear?: string;
+  /** Its first `${name}` that is taken as text, with its place, worded as the problem that it is where Flyway is in use. */
+  readonly literalPlaceholder?: string;
 }
 
 /** Whose names the files have. */

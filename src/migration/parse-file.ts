@@ -8,6 +8,7 @@ import { refusal } from './allowed-statement.ts';
 import { readUpSections } from './dbmate-file.ts';
 import type { FileName } from './file-names.ts';
 import { undoingSection } from './foreign-sections.ts';
+import { tokenAt, usualEscapes } from './lexer.ts';
 import { readMarks } from './marks.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import { missingValue, replacePlaceholders, type Placeholders } from './placeholders.ts';
@@ -72,6 +73,7 @@ export function parseFile({ file, content, name }: NamedFile, placeholders?: Pla
       statements,
       ...(obstacles.length === 0 ? {} : { obstacles: obstacles.map((problem) => placed(file, problem)) }),
       ...(doubt ? { unclear: placed(file, doubt) } : {}),
+      ...literalPlaceholder(file, read),
     },
     problems,
     notes: notes.map((note) => `${file}: ${note}`),
@@ -112,6 +114,8 @@ interface ReadStatement extends SplitStatement {
   readonly written?: string;
   /** Placeholders without a value. */
   readonly missing?: readonly SplitProblem[];
+  /** What looks like them, and is taken as text. */
+  readonly literal?: readonly SplitProblem[];
 }
 
 function withValues(statement: SplitStatement, placeholders: Placeholders | undefined): ReadStatement {
@@ -120,7 +124,26 @@ function withValues(statement: SplitStatement, placeholders: Placeholders | unde
   const { text, missing } = replacePlaceholders(sql, placeholders);
   if (text === sql && missing.length === 0) return statement;
   const problems = missing.map((name) => ({ line, message: missingValue(placeholders, name) }));
+  if (!placeholders.isConfigured && !hasBarePlaceholder(sql)) return { ...statement, literal: problems };
   return { ...statement, sql: text, written: sql, missing: problems };
+}
+
+/** Outside quotes and comments `${` is no SQL, so it can only be meant as a placeholder. */
+function hasBarePlaceholder(sql: string): boolean {
+  // The statement's sql_mode is not known here, so it has to be bare however a backslash is read.
+  return [usualEscapes, { single: false, double: false }].every((escapes) => {
+    for (let at = 0; at < sql.length; at = tokenAt(sql, at, escapes).end)
+      if (sql.startsWith('${', at)) return true;
+    return false;
+  });
+}
+
+function literalPlaceholder(
+  file: string,
+  read: readonly ReadStatement[],
+): Pick<MigrationFile, 'literalPlaceholder'> {
+  const [first] = read.flatMap(({ literal = [] }) => literal);
+  return first ? { literalPlaceholder: placed(file, first) } : {};
 }
 
 /** Why statements are not run as they are. */

@@ -10,6 +10,8 @@
 export const placeholderFile = 'flyway.conf';
 
 export interface Placeholders {
+  /** The folder has a flyway.conf. Without one, `${name}` in quotes or a comment is ordinary text. */
+  readonly isConfigured: boolean;
   /** Whether they are replaced; otherwise the text is meant as it stands. */
   readonly areReplaced: boolean;
   readonly prefix: string;
@@ -29,11 +31,12 @@ function settingsOf(text: string): [name: string, value: string][] {
   });
 }
 
-/** What a flyway.conf says of placeholders; Flyway's defaults for an empty one. */
-export function readPlaceholders(text: string): Placeholders {
-  const settings = new Map(settingsOf(text));
+/** What a flyway.conf says of placeholders; Flyway's defaults for an empty or a missing one. */
+export function readPlaceholders(text: string | undefined): Placeholders {
+  const settings = new Map(settingsOf(text ?? ''));
   const own = 'flyway.placeholders.';
   return {
+    isConfigured: text !== undefined,
     settings: [...settings].map(([name, value]) => `${name}=${value}`),
     areReplaced: settings.get('flyway.placeholderReplacement')?.toLowerCase() !== 'false',
     prefix: settings.get('flyway.placeholderPrefix') ?? '${',

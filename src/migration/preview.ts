@@ -1,6 +1,7 @@
 /** What a run would do, and what a shadow says of it. Changes nothing. */
 
 import { readSession } from './connect.ts';
+import { setForDatabase } from './flyway-in-use.ts';
 import { Journal } from './journal.ts';
 import { lookAndPlan, pendingSteps } from './look.ts';
 import { MigrationRefused, shownStatement } from './migration-failure.ts';
@@ -48,8 +49,9 @@ export interface Preview {
 /** Throws `MigrationRefused` when a run would be refused, and as `runMigrations` for the connection. */
 export async function previewMigrations(options: PreviewOptions): Promise<Preview> {
   return withTarget(options, async ({ connection, database }) => {
-    const { set, shadow, signal } = options;
+    const { shadow, signal } = options;
     const site = { connection, database, journal: new Journal(connection, database) };
+    const set = await setForDatabase(site, options.set);
     const { plan, live, rows } = await lookAndPlan(site, set);
     await requireOwnHistory(site, set, rows);
     if (plan.kind === 'refused') throw new MigrationRefused(plan.problems);

@@ -9,6 +9,7 @@ import type { Target } from './connect.ts';
 import { ConnectionBeside } from './connection-beside.ts';
 import { Expectations } from './expectations.ts';
 import { requireClearText, requireFitting, requirePacketSize } from './fitting.ts';
+import { setForDatabase } from './flyway-in-use.ts';
 import { Journal } from './journal.ts';
 import type { HeldLease } from './lease.ts';
 import { lookAndPlan, pendingSteps, type Site } from './look.ts';
@@ -95,12 +96,13 @@ interface Done {
   readonly later: readonly MigrationFile[];
 }
 
-async function migrate(target: Target, options: RunOptions): Promise<Done> {
+async function migrate(target: Target, asked: RunOptions): Promise<Done> {
   const { connection, database } = target;
-  await using beside = new ConnectionBeside(options.url);
+  await using beside = new ConnectionBeside(asked.url);
   const session = await CleanSession.begin(target, beside);
   const site: Site = { connection, database, journal: new Journal(connection, database) };
-  await using locks = await holdLocks(target, lockWishes(options));
+  await using locks = await holdLocks(target, lockWishes(asked));
+  const options = { ...asked, set: await setForDatabase(site, asked.set) };
   const { now: pending, later } = await requireFitting(site, options);
   if (pending.length === 0) return { applied: [], later };
   requireClearText(pending, session.settings);

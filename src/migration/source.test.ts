@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { UserError } from '../app/failure.ts';
 import { compareVersions } from './migration-set.ts';
+import { withFlywayPlaceholders } from './flyway-in-use.ts';
 import { obstaclesOf } from './obstacles.ts';
 import { parseMigrations } from './source.ts';
 
@@ -170,6 +171,7 @@ test('what another tool has run is no error, but is told when it is to be run he
     source('V2__nothing.sql', '-- done by hand'),
     source('V3__goose.sql', '-- +goose Up\nCREATE TABLE u (id INT);\n-- +goose Down\nDROP TABLE u;'),
     source('V4__site.sql', "INSERT INTO t VALUES ('${site}');"),
+    source('flyway.conf', ''),
   ]);
   assert.deepEqual(
     obstaclesOf(set, set.files).map((text) => text.slice(0, 55)),
@@ -181,6 +183,42 @@ test('what another tool has run is no error, but is told when it is to be run he
   );
   assert.deepEqual(obstaclesOf(set, set.files.slice(1, 2)), []);
   assert.equal(set.files[1]?.statements.length, 1);
+});
+
+test('without a flyway.conf ${name} in quotes and comments is text, with the hashes that it has with one', () => {
+  for (const sql of [
+    "SELECT 'Hello ${name}'",
+    'SELECT "it\\"s ${a}", 1 /* ${b} */',
+    'CREATE TABLE `${t}` (id INT)',
+  ]) {
+    const files = [source('V1__a.sql', sql), source('R__b.sql', sql)];
+    const set = parseMigrations('m', files);
+    assert.deepEqual(obstaclesOf(set, set.files), []);
+    assert.deepEqual(
+      set.files.map(({ statements, unclear }) => [statements[0]?.sql, unclear]),
+      [
+        [sql, undefined],
+        [sql, undefined],
+      ],
+    );
+    assert.match(set.notes.join(), /V1__a\.sql and R__b\.sql: .* is text/);
+    const hashes = ({ id, files }: typeof set): unknown => [
+      id,
+      files.map(({ checksum, statements }) => [checksum, statements[0]?.hash]),
+    ];
+    assert.deepEqual(hashes(set), hashes(parseMigrations('m', [...files, source('flyway.conf', '')])));
+  }
+});
+
+test('${name} is a placeholder without a flyway.conf where it is no SQL, or Flyway has migrated the database', () => {
+  const bare = parseMigrations('m', [source('V1__a.sql', 'CREATE TABLE app_${prefix} (id INT)')]);
+  assert.match(obstaclesOf(bare, bare.files).join(), /^V1__a\.sql:1: \$\{prefix\} is a placeholder/);
+  const quoted = parseMigrations('m', [
+    source('V1__a.sql', "SELECT '${a}'"),
+    source('V2__b.sql', "SELECT '${b}'"),
+  ]);
+  const set = withFlywayPlaceholders(quoted, new Set(['1']));
+  assert.match(obstaclesOf(set, set.files).join(), /^V2__b\.sql:1: \$\{b\} is a placeholder/);
 });
 
 test('a placeholder gets its value, with which only a repeatable file becomes another one', () => {

@@ -8,6 +8,7 @@ import { readFileSync, type Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UserError } from '../app/failure.ts';
+import { listed } from '../app/words.ts';
 import { hasUpMark } from './dbmate-file.ts';
 import { readFileName, type FileName } from './file-names.ts';
 import { wrongFolder } from './migration-failure.ts';
@@ -93,14 +94,14 @@ export function parseMigrations(folder: string, sources: readonly SourceFile[]):
     .map(readSource);
   const format = folderFormat(read, findings);
   const common = settings.find(({ file }) => file === placeholderFile);
-  const placeholders = format === 'flyway' ? readPlaceholders(textOf(common)) : undefined;
+  const placeholders = format === 'flyway' ? readPlaceholders(common && textOf(common)) : undefined;
   const files = read
     .flatMap((source) => parseSource(source, { format, placeholders, findings }))
     .toSorted((a, b) => compareVersions(a.version, b.version));
   findings.problems.push(...sameVersions(files));
   if (findings.problems.length > 0)
     throw wrongFolder(folder, byFile([...obstaclesOf({ format }, files), ...findings.problems]));
-  const { notes } = findings;
+  const notes = [...findings.notes, ...notesOnLiterals(files)];
   return {
     folder,
     format,
@@ -109,6 +110,18 @@ export function parseMigrations(folder: string, sources: readonly SourceFile[]):
     id: idOf(files, placeholders?.settings),
     ...(placeholders ? { placeholders } : {}),
   };
+}
+
+/** Whoever comes from Flyway with its settings elsewhere would otherwise get the text without a word. */
+function notesOnLiterals(files: readonly MigrationFile[]): string[] {
+  const names = files
+    .filter(({ literalPlaceholder }) => literalPlaceholder !== undefined)
+    .map(({ file }) => file);
+  if (names.length === 0) return [];
+  return [
+    `${listed(names)}: \${...} in quotes is text unless Flyway is in use. If it is a placeholder, put its value into ` +
+      `${placeholderFile} beside the migrations; flyway.placeholderReplacement=false there silences this note`,
+  ];
 }
 
 function textOf(source: SourceFile | undefined): string {

@@ -5,6 +5,7 @@ import { brokenViews } from './broken-views.ts';
 import { clockTimes } from './clock-times.ts';
 import { readSession, reasonOf } from './connect.ts';
 import { readSchema } from './fingerprint.ts';
+import { setForDatabase } from './flyway-in-use.ts';
 import { Journal } from './journal.ts';
 import { readKnown, unknownDrift } from './known-drift.ts';
 import type { JournalRow } from './journal-row.ts';
@@ -45,8 +46,9 @@ export interface Verification {
  */
 export async function verifySchema(options: VerifyOptions): Promise<Verification> {
   return withTarget(options, async ({ connection, database }) => {
-    const { set, shadow, signal } = options;
+    const { shadow, signal } = options;
     const journal = new Journal(connection, database);
+    const set = await setForDatabase({ connection, database, journal }, options.set);
     const rows = await journal.rows();
     const applied = historyOf(set, rows, await changedStatements(journal, set, rows));
     const unclear = applied.find(({ file }) => file.unclear !== undefined)?.file.unclear;

@@ -275,6 +275,16 @@ test('a file whose placeholders have no value is taken over, and compared when t
   assert.equal((await migrate('verify', folder)).code, 0);
 });
 
+test('after a take-over from Flyway a placeholder in quotes is not applied as text', async () => {
+  const first = { 'V1__t.sql': 'CREATE TABLE t (site TEXT);' };
+  await asFlywayLeavesIt(first, ['CREATE TABLE t (site TEXT)']);
+  const folder = await folderOf({ ...first, 'V2__site.sql': "INSERT INTO t VALUES ('${site}');" });
+  assert.equal((await migrate('take-over', folder)).code, 0);
+  const refused = await migrate('run', folder);
+  assert.match(refused.stderr, /V2__site\.sql:1: \$\{site\} is a placeholder/);
+  assert.deepEqual(await rows('SELECT COUNT(*) FROM t'), [[0]]);
+});
+
 test('of take-overs at once one writes', async () => {
   await asFlywayLeavesIt();
   const folder = await folderOf(files);

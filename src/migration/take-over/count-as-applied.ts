@@ -8,6 +8,7 @@
 import { UserError } from '../../app/failure.ts';
 import type { Target } from '../connect.ts';
 import { readSession, restoreSession } from '../connect.ts';
+import { setForDatabase } from '../flyway-in-use.ts';
 import { Journal } from '../journal.ts';
 import { holdLocks } from '../locks.ts';
 import type { Site } from '../look.ts';
@@ -130,8 +131,9 @@ async function count(
     await using locks = await holdLocks(target, lockWishes(options));
     const wanted = requireTaken(await decide(site));
     const counted = new Set([...wanted.kept, ...wanted.files.map(({ file }) => file.version)]);
-    const applied = options.set.files.filter(({ version }) => counted.has(version));
-    const look = await lookAtSchema(site, options, applied);
+    const set = await setForDatabase(site, options.set);
+    const applied = set.files.filter(({ version }) => counted.has(version));
+    const look = await lookAtSchema(site, { ...options, set }, applied);
     const said = judge(look);
     await site.journal.prepare();
     await prepareOthers(connection, database);

@@ -1,0 +1,33 @@
+/**
+ * Whether `${name}` in a text is a placeholder, where the folder has no flyway.conf to say so. Flyway may be configured
+ * elsewhere, as in Spring Boot, and then its history in the database is the only sign of it.
+ */
+import type { Site } from './look.ts';
+import type { MigrationFile, MigrationSet } from './migration-set.ts';
+import { findForeignTables } from './take-over/read-foreign-history.ts';
+import { readOthers } from './take-over/others-objects.ts';
+
+const FLYWAY_HISTORY = 'flyway_schema_history';
+
+/** The set as it is meant for this database. Only reads. */
+export async function setForDatabase(site: Site, set: MigrationSet): Promise<MigrationSet> {
+  if (set.files.every(({ literalPlaceholder }) => literalPlaceholder === undefined)) return set;
+  const { connection, database, journal } = site;
+  if (!(await findForeignTables(connection, database)).includes(FLYWAY_HISTORY)) return set;
+  const [rows, counted] = [await journal.rows(), await journal.counted()];
+  // With the baseline `none` the history belongs to another application.
+  if (counted.size === 0 && (await readOthers(connection, database)).has(`table ${FLYWAY_HISTORY}`))
+    return set;
+  const runHere = rows.map(({ version }) => version).filter((version) => !counted.has(version));
+  return withFlywayPlaceholders(set, new Set(runHere));
+}
+
+/** Treats such text as a placeholder without a value, except in files that Holdfast has already run with it as text. Pure. */
+export function withFlywayPlaceholders(set: MigrationSet, runHere: ReadonlySet<string>): MigrationSet {
+  const files = set.files.map((file): MigrationFile => {
+    const { literalPlaceholder: problem, unclear = problem, obstacles = [] } = file;
+    if (problem === undefined || unclear === undefined || runHere.has(file.version)) return file;
+    return { ...file, unclear, obstacles: [...obstacles, problem] };
+  });
+  return { ...set, files };
+}
