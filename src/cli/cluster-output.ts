@@ -9,6 +9,7 @@ import { hasController } from '../platform/kubernetes/verbs/cluster-checks.ts';
 import { findLogSources, followPodLogs, lastLogLines } from '../platform/kubernetes/verbs/pod-logs.ts';
 import { ClusterControl } from './cluster-control.ts';
 import { clusterOf, clusterPlaceOf } from './cluster-place.ts';
+import { warnOfOtherVersions } from './cluster-version.ts';
 import { withAgentsWords } from './database/agents-words.ts';
 import { withoutController } from './without-controller.ts';
 import type { LogsOptions, Watched } from './watched.ts';
@@ -25,6 +26,7 @@ const CONTROLLER_SELECTOR = {
 /** What `status` looks at with `--context`. */
 export async function watchedOnCluster(options: CommonOptions, context: VerbContext): Promise<Watched> {
   const place = await clusterPlaceOf(options, context);
+  await warnOfOtherVersions(place, context);
   const control = new ClusterControl(place);
   const { client, ref } = place;
   return {

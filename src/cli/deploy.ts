@@ -6,6 +6,7 @@ import { bundleOf } from '../platform/kubernetes/verbs/bundle.ts';
 import { loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
 import { followApp, type FollowOptions } from './cluster-follow.ts';
 import { clusterOf, type Cluster } from './cluster-place.ts';
+import { warnOfOtherVersions } from './cluster-version.ts';
 import { print } from './output.ts';
 import type { VerbContext } from './verb.ts';
 
@@ -20,6 +21,7 @@ export async function deploy(options: DeployOptions, context: VerbContext): Prom
   const cluster = await clusterOf(options, context);
   const { client, namespace } = cluster;
   const { ref, spec, files } = await bundleOf(await loadClusterFile(options.app, context.cwd), namespace);
+  await warnOfOtherVersions({ client, ref }, context);
   const application = { ref, spec, force: options.force === true };
   if (options.createNamespace === true) await createNamespace(cluster);
   await tryApply(client, application);

@@ -244,6 +244,12 @@ spec:
                       changesSchema:
                         type: boolean
                         description: "Whether the service may change the schema of the database itself. Default: false."
+                      databaseVariables:
+                        type: string
+                        enum:
+                          - all
+                          - url
+                        description: url leaves DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME unset; all without it.
                       resources:
                         type: object
                         description: What one instance takes of a node of the cluster.
@@ -620,6 +626,10 @@ spec:
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       maxLength: 40
                       description: The service whose environment and image that command gets; without it the first one.
+                    timeout:
+                      type: string
+                      pattern: ^[0-9]{1,9}(ms|s|m|h)$
+                      description: How long that command may run before it is stopped and has failed; no limit without it.
                     image:
                       type: string
                       pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$
@@ -742,6 +752,9 @@ spec:
                 takesReleases:
                   type: boolean
                   description: The controller takes over what a release of Helm says.
+                controllerVersion:
+                  type: string
+                  description: The version of Holdfast that has written this status.
                 conditions:
                   type: array
                   description: Ready, Reconciling and Stalled, in the terms of kstatus, and others.

@@ -2,6 +2,7 @@
 import type { KubeClient } from './api/kube-client.ts';
 import { defined } from '../../app/defined.ts';
 import { valueAt } from '../../app/raw-value.ts';
+import { version } from '../own-build.ts';
 import { differenceOf } from './observe/difference.ts';
 import type { AppObject, Condition } from './observe/kinds.ts';
 
@@ -29,6 +30,7 @@ export async function reportStatus(
     observedGeneration: app.metadata.generation ?? 0,
     // For whoever waits: an older controller takes over no release of Helm.
     takesReleases: true,
+    controllerVersion: version(),
     conditions: conditions.map((condition) => dated(condition, before, now)),
   };
   if (isSame(status, app.status)) return false;

@@ -9,6 +9,7 @@ export function statusSchema(): object {
   return map('What the controller sees and does.', {
     observedGeneration: number('The generation of the App that the rest of the status is about.'),
     takesReleases: { type: 'boolean', description: 'The controller takes over what a release of Helm says.' },
+    controllerVersion: text('The version of Holdfast that has written this status.'),
     conditions: CONDITIONS,
     name: text('The name of the application.'),
     url: { ...text('Where users reach it.'), nullable: true },

@@ -1,10 +1,12 @@
 /** What a first-time user of a cluster would trip over, each with what to do about it. */
 import { valueAt } from '../../../app/raw-value.ts';
+import { clusterMismatch, describeVersions } from '../../version-mismatch.ts';
 import { isForbidden, KubeUnreachable, parseObject } from '../api/kube-error.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../api/kube-object.ts';
 import { appCustomResourceDefinition } from '../crd/app-definition.ts';
 import { differenceOf } from '../observe/difference.ts';
 import { holds, silentNodes, type Deployment, type Node } from '../observe/kinds.ts';
+import { readVersions } from './cluster-versions.ts';
 import { checkMetrics, checkPods, checkRights, checkStorage } from './application-checks.ts';
 import type { CheckInput, ClusterFinding } from './cluster-finding.ts';
 
@@ -28,6 +30,7 @@ export async function checkCluster(input: CheckInput): Promise<ClusterFinding[]>
 const CHECKS: Readonly<Record<string, Check>> = {
   definition: checkDefinition,
   controller: checkController,
+  versions: checkVersions,
   nodes: checkNodes,
   metrics: checkMetrics,
   'storage class': checkStorage,
@@ -99,6 +102,12 @@ async function checkController({ client }: Pick<CheckInput, 'client'>): Promise<
   const found = `${name} in ${namespace}, ${ready} ready`;
   if (ready > 0) return { check, ok: true, found };
   return { check, ok: false, found, remedy: `kubectl describe pods --namespace ${namespace}` };
+}
+
+async function checkVersions({ client, namespace, app }: CheckInput): Promise<ClusterFinding> {
+  const versions = await readVersions(client, app && { namespace, name: app.name });
+  const mismatch = clusterMismatch(versions);
+  return { check: 'versions', ok: mismatch === undefined, found: describeVersions(versions), ...mismatch };
 }
 
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
