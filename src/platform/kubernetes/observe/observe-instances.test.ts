@@ -68,6 +68,27 @@ test('one that has never been ready starts; one that was is unready, and may sti
   assert.equal(seen({ web: { started: true } })?.state, 'unready');
 });
 
+test('a worker that exits with 0 after its work has not failed, although Kubernetes backs off', () => {
+  const after = (exitCode: number, finishedAt: string, isWorker = true): unknown[] => {
+    const lastState = { terminated: { exitCode, startedAt: AT, finishedAt } };
+    const waiting = pod({
+      web: { restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } }, lastState },
+    });
+    const spec = isWorker ? { containers: [{ name: 'web', image: 'web:1' }] } : waiting.spec;
+    const [instance] = observeInstances({
+      app: APP,
+      pods: [{ ...waiting, spec }],
+      silent: new Set(),
+      users: {},
+    });
+    return [instance?.failed, instance?.failures];
+  };
+  const later = '2026-01-01T00:00:04Z';
+  assert.deepEqual(after(0, later), [false, 0]);
+  for (const other of [after(1, later), after(0, AT), after(0, later, false)])
+    assert.deepEqual(other, [true, 3]);
+});
+
 test('a container that was started again is another incarnation of the same instance', () => {
   assert.equal(seen({ ready: true, web: { restartCount: 2 } })?.incarnation, 'uid1/2');
 });

@@ -4,7 +4,7 @@ import type { App } from '../../../app/model.ts';
 import type { InstanceObservation, InstanceState } from '../../observation.ts';
 import { ANNOTATIONS, PORTS, SERVICE_LABEL } from '../objects/names.ts';
 import { conditionOf, holds, isOnSilentNode, time, type ContainerStatus, type Pod } from './kinds.ts';
-import { podProblem } from './pod-problem.ts';
+import { isWorkerBetweenRuns, podProblem } from './pod-problem.ts';
 
 /** By it a ReplicaSet chooses which of its pods go first (KEP-2255). */
 export const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
@@ -51,7 +51,7 @@ function observePod(
     startedAt: time(pod.status?.startTime) ?? age(pod),
     host: pod.status?.podIP ?? '',
     port: PORTS.service,
-    failures: deathsInARow(main),
+    failures: isWorkerBetweenRuns(pod, main) ? 0 : deathsInARow(main),
     hung: false,
     signalled: false,
     ...problemOf(pod, main, silent),

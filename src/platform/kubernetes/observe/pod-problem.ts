@@ -37,10 +37,30 @@ function unscheduled(pod: Pod): PodProblem | undefined {
 
 function containerProblem(pod: Pod): PodProblem | undefined {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
-  const found = [...initContainerStatuses, ...containerStatuses].flatMap(
-    (container) => problemOf(container, startOf(pod, container)) ?? [],
+  const found = [...initContainerStatuses, ...containerStatuses].flatMap((container) =>
+    isWorkerBetweenRuns(pod, container)
+      ? WORKER_DELAYED
+      : (problemOf(container, startOf(pod, container)) ?? []),
   );
   return found.find(({ failed }) => failed) ?? found[0];
+}
+
+const WORKER_DELAYED: PodProblem = {
+  text: 'it exited with 0, and Kubernetes delays each restart by up to 5 min; restart the worker in a loop inside its container',
+  failed: false,
+};
+
+/** The kubelet backs off after every exit, also when a worker has done its work. One that exits at once has not started. */
+export function isWorkerBetweenRuns(pod: Pod, container: ContainerStatus | undefined): boolean {
+  if (container?.state?.waiting?.reason !== 'CrashLoopBackOff') return false;
+  const isWorker =
+    pod.metadata.labels?.[SERVICE_LABEL] === container.name && startOf(pod, container) === undefined;
+  return isWorker && hasWorked(container.lastState?.terminated);
+}
+
+/** The kubelet's times are whole seconds. */
+function hasWorked(end: End | undefined): boolean {
+  return end?.exitCode === 0 && (time(end.finishedAt) ?? 0) - (time(end.startedAt) ?? Infinity) > 1_000;
 }
 
 /** @param start how long it may take to get ready */
