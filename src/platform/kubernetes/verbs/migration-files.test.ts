@@ -30,6 +30,12 @@ test('of a flyway.conf only what speaks of placeholders is sent', async () => {
   assert.deepEqual(data, { 'V1__a.sql': table, 'flyway.conf': 'flyway.placeholders.site=x\n' });
 });
 
+test('a flyway.conf without values is sent when it makes a text a placeholder', async () => {
+  const conf = { 'flyway.conf': 'flyway.password=secret\n' };
+  assert.equal((await read({ 'V1__a.sql': "SELECT '${site}';", ...conf }))['flyway.conf'], '\n');
+  assert.deepEqual(await read({ 'V1__a.sql': table, ...conf }), { 'V1__a.sql': table });
+});
+
 test('what can not be applied is refused before anything is sent', async () => {
   await assert.rejects(read({ 'V1__a.sql': 'CREATE TABLE "' }), UserError);
 });

@@ -25,7 +25,11 @@ export async function readMigrationFiles(folder: string): Promise<Record<string,
   const data = Object.fromEntries(await Promise.all(contents));
   // Nothing else of that file, which may hold passwords.
   const settings = placeholders?.settings ?? [];
-  if (settings.length > 0) data[placeholderFile] = `${settings.join('\n')}\n`;
+  // Even an empty one makes `${name}` a placeholder. Sending it needlessly would rename the ConfigMap.
+  const isNeeded =
+    settings.length > 0 ||
+    (placeholders?.isConfigured === true && files.some(({ unclear }) => unclear !== undefined));
+  if (isNeeded) data[placeholderFile] = `${settings.join('\n')}\n`;
   requireFitting(folder, data);
   return data;
 }
