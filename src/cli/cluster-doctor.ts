@@ -3,22 +3,22 @@ import { UserError } from '../app/failure.ts';
 import type { App } from '../app/model.ts';
 import { locateApp } from '../app/load.ts';
 import { checkCluster } from '../platform/kubernetes/verbs/cluster-checks.ts';
-import { loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
+import { clusterDotenvClashes, loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
 import { clusterOf } from './cluster-place.ts';
-import type { Finding } from './finding.ts';
+import { dotenvFinding, type Finding } from './finding.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 /** The checks that need to know the application are left out when there is no file. */
 export async function clusterFindings(options: CommonOptions, context: VerbContext): Promise<Finding[]> {
   const { client, namespace } = await clusterOf(options, context);
-  const { app, finding } = await fileFinding(options, context);
-  return [...(await checkCluster({ client, namespace, app })), finding];
+  const { app, finding, clashes = [] } = await fileFinding(options, context);
+  return [...(await checkCluster({ client, namespace, app })), finding, ...clashes.map(dotenvFinding)];
 }
 
 async function fileFinding(
   options: CommonOptions,
   { cwd }: VerbContext,
-): Promise<{ app: App | undefined; finding: Finding }> {
+): Promise<{ app: App | undefined; finding: Finding; clashes?: string[] }> {
   const check = 'file';
   const location = await locateApp(options.app, cwd).catch(userError);
   if (location instanceof UserError)
@@ -26,7 +26,11 @@ async function fileFinding(
   const read = await loadClusterFile(location.file, cwd).catch(userError);
   if (read instanceof UserError)
     return { app: undefined, finding: { check, ok: false, found: read.message, remedy: 'correct the file' } };
-  return { app: read.app, finding: { check, ok: true, found: location.file } };
+  return {
+    app: read.app,
+    finding: { check, ok: true, found: location.file },
+    clashes: await clusterDotenvClashes(read),
+  };
 }
 
 function userError(error: unknown): UserError {

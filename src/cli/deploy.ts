@@ -3,11 +3,11 @@ import { alreadyExists } from '../platform/kubernetes/api/kube-error.ts';
 import { applyApp, tryApply } from '../platform/kubernetes/verbs/apply-app.ts';
 import { bringFiles, removeOldFiles, tieToApp } from '../platform/kubernetes/verbs/brought-files.ts';
 import { bundleOf } from '../platform/kubernetes/verbs/bundle.ts';
-import { loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
+import { clusterDotenvClashes, loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
 import { followApp, type FollowOptions } from './cluster-follow.ts';
 import { clusterOf, type Cluster } from './cluster-place.ts';
 import { warnOfOtherVersions } from './cluster-version.ts';
-import { print } from './output.ts';
+import { print, warn } from './output.ts';
 import type { VerbContext } from './verb.ts';
 
 export interface DeployOptions extends FollowOptions {
@@ -20,7 +20,9 @@ export interface DeployOptions extends FollowOptions {
 export async function deploy(options: DeployOptions, context: VerbContext): Promise<number> {
   const cluster = await clusterOf(options, context);
   const { client, namespace } = cluster;
-  const { ref, spec, files } = await bundleOf(await loadClusterFile(options.app, context.cwd), namespace);
+  const file = await loadClusterFile(options.app, context.cwd);
+  for (const clash of await clusterDotenvClashes(file)) warn(context, clash);
+  const { ref, spec, files } = await bundleOf(file, namespace);
   await warnOfOtherVersions({ client, ref }, context);
   const application = { ref, spec, force: options.force === true };
   if (options.createNamespace === true) await createNamespace(cluster);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, IMAGES, podTemplates } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
+import { valueAt } from '../../../app/raw-value.ts';
 import { renderedObjects } from '../verbs/rendered-objects.ts';
 import { commandSetOf, migrationCommand } from './command-job.ts';
 
@@ -42,4 +43,41 @@ test('a command runs again for another image and another command, not for anythi
   const pages = { ...FULL.services.pages, image: 'pages:2' };
   assert.equal(set({ run: COMMAND }, { services: { ...FULL.services, pages } }), first);
   assert.equal(set({ run: COMMAND, image: 'migrations:1' }), undefined, 'files win');
+});
+
+test('a Job has a deadline only with migrations.timeout, and another limit makes another Job', () => {
+  const spec = (limit: object): object => ({ ...FULL, migrations: { run: COMMAND, ...limit } });
+  const deadline = (limit: object): unknown => {
+    const objects = renderedObjects(appFromData(spec(limit)), { namespace: 'team', images: IMAGES });
+    return valueAt(
+      objects.find(({ kind }) => kind === 'Job'),
+      'spec',
+      'activeDeadlineSeconds',
+    );
+  };
+  assert.deepEqual([deadline({}), deadline({ timeout: '10m' })], [undefined, 600]);
+  assert.notEqual(setOf(spec({ timeout: '10m' })), setOf(spec({ timeout: '1h' })));
+});
+
+test('a service that opts out of the database variables gets new pods without them, and so does its Job', () => {
+  const rendered = (keys: object): { names: string[]; revision: unknown } => {
+    const services = { web: { image: 'web:1', ...keys } };
+    const app = appFromData({
+      name: 'shop',
+      services,
+      database: { topology: 'single' },
+      migrations: { run: COMMAND },
+    });
+    const pods = [...podTemplates(renderedObjects(app, { namespace: 'team', images: IMAGES }))]
+      .filter(([name]) => name.startsWith('Job ') || name === 'Deployment shop-web')
+      .map(([, pod]) => pod);
+    const env = pods.flatMap((pod) => valueAt(pod, 'spec', 'containers', '0', 'env') as Container['env']);
+    const names = env.map(({ name }) => name).filter((name) => /^DATABASE_(URL|HOST)$/.test(name));
+    return { names, revision: pods.map((pod) => valueAt(pod, 'metadata', 'annotations')) };
+  };
+  const [usual, optedOut] = [rendered({}), rendered({ databaseVariables: 'url' })];
+  assert.deepEqual(usual.names, ['DATABASE_URL', 'DATABASE_HOST', 'DATABASE_URL', 'DATABASE_HOST']);
+  assert.deepEqual(optedOut.names, ['DATABASE_URL', 'DATABASE_URL']);
+  assert.notDeepEqual(optedOut.revision, usual.revision);
+  assert.deepEqual(rendered({ databaseVariables: 'all' }), usual);
 });

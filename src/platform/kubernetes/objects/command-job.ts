@@ -6,7 +6,7 @@ import type { App, Service } from '../../../app/model.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
 import { jobSpec } from './job-spec.ts';
-import { CONTAINER_SECURITY, resources } from './pod-parts.ts';
+import { CONTAINER_SECURITY, resources, seconds } from './pod-parts.ts';
 import { databaseParts, routerUrl, serviceEnvironment, type EnvVar } from './service-environment.ts';
 
 export interface MigrationCommand {
@@ -24,7 +24,9 @@ export function migrationCommand({ migrations, services }: App): MigrationComman
 
 /** Of the command and what it is started from, in place of that of a set of files: nobody knows what it would do. */
 export function commandSetOf(app: App, { run, service }: MigrationCommand): string {
-  return digest([run, service.image, environment(app, service), app.database?.topology]);
+  // A Job that has timed out is not started again, so another limit has to make another Job.
+  const limit = app.migrations?.timeout === undefined ? [] : [app.migrations.timeout];
+  return digest([run, service.image, environment(app, service), app.database?.topology, ...limit]);
 }
 
 /** After the first: it may meet a database that is away, or has no account for it yet. Whoever waits for a release wants to know soon. */
@@ -41,6 +43,7 @@ export interface CommandJobInput {
 export function commandJob({ app, command, namespace, owner }: CommandJobInput): Manifest {
   const { run, service } = command;
   const set = commandSetOf(app, command);
+  const timeout = app.migrations?.timeout;
   const labels = labelsOf(app.name, 'migrations');
   const about: About = {
     namespace,
@@ -58,7 +61,10 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
     securityContext: CONTAINER_SECURITY,
   };
   return manifest('batch/v1 Job', namesOf(app.name).migration(set), about, {
-    spec: jobSpec({ app, labels, tries: TRIES, pod: { containers: [container] } }),
+    spec: {
+      ...jobSpec({ app, labels, tries: TRIES, pod: { containers: [container] } }),
+      ...(timeout === undefined ? {} : { activeDeadlineSeconds: seconds(timeout) }),
+    },
   });
 }
 

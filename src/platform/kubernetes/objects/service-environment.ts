@@ -1,4 +1,5 @@
 /** The environment of a service's containers: values as they are, secrets by reference. Pure. */
+import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import { UserError } from '../../../app/failure.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
@@ -101,8 +102,9 @@ function readUrl({ name: app }: App, { name, changesSchema }: Service): EnvVar {
  * What `DATABASE_URL` consists of, for programs that want it apart, less what the file gives another value. The URL of a
  * server elsewhere is in a Secret as a whole.
  */
-export function databaseParts({ name: app, database }: App, { name, changesSchema, env }: Service): EnvVar[] {
-  if (database === undefined || database.topology === 'external') return [];
+export function databaseParts({ name: app, database }: App, service: Service): EnvVar[] {
+  if (database === undefined || database.topology === 'external' || !getsDatabaseParts(service)) return [];
+  const { name, changesSchema, env } = service;
   const host = namesOf(app).database;
   const user = changesSchema ? migratorUser : serviceUser(name);
   const parts: EnvVar[] = [

@@ -1,4 +1,5 @@
 /** The objects of one service: Deployment, Service, PodDisruptionBudget, HorizontalPodAutoscaler. Pure. */
+import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { END_MARGIN } from '../../../scaling/end-margin.ts';
 import { RELEASED_WITHIN } from '../drain/drain-settings.ts';
@@ -65,7 +66,8 @@ export function templateOf({ app, service, revision }: Omit<ServiceInput, 'kept'
   // The address of the routers and the parts of the database's URL say nothing new: they come to a service with its next change.
   // Of what makes it stateful only the drain time is part of a pod; the rest is the routers' business.
   const drain = stateful && { drain: stateful.drain };
-  return digest([image, serviceEnvironment(app, service), health, needs, drain, stop, revision]);
+  const optOut = getsDatabaseParts(service) ? [] : ['databaseVariables: url'];
+  return digest([image, serviceEnvironment(app, service), health, needs, drain, stop, revision, ...optOut]);
 }
 
 export function serviceObjects(input: ServiceInput): WantedObject[] {

@@ -192,3 +192,36 @@ test('a Job counts as unable to start when its youngest pod says why, or after f
   );
   assert.equal(startProblem(job(SET, 'Complete'), { pods: [noNode], now: 0 }), undefined);
 });
+
+test('a running command is reported with the way to stop it, also while a corrected one waits for it', () => {
+  const base = pod(undefined, '2026-01-01T00:00:00Z');
+  const state = { running: { startedAt: '2026-01-01T00:00:05Z' } };
+  const running = {
+    ...base,
+    spec: { containers: [{ name: 'migrate', command: ['/bin/sh', '-c', 'knex migrate:latest'] }] },
+    status: { containerStatuses: [{ name: 'migrate', ready: true, restartCount: 0, state }] },
+  } as unknown as Pod;
+  for (const set of [SET, 'corrected']) {
+    const found = observeMigrations({
+      set,
+      inForce: undefined,
+      files: 0,
+      jobs: [job(SET)],
+      pods: [running],
+      now: 0,
+    });
+    assert.match(found.progress ?? '', /since 2026-01-01T00:00:05Z.*kubectl delete job shop-migrate-set1/);
+  }
+  assert.equal(
+    seen([job(SET)], [{ ...running, spec: {} }]).progress,
+    undefined,
+    'SQL files have no such advice',
+  );
+});
+
+test('a Job that has reached its deadline names the key', () => {
+  const conditions = [{ type: 'Failed', status: 'True' as const, reason: 'DeadlineExceeded' }];
+  const { state, problem } = seen([{ ...job(SET), status: { conditions } }]);
+  assert.equal(state, 'held');
+  assert.match(problem ?? '', /migrations\.timeout/);
+});

@@ -1,5 +1,6 @@
 /** The Jobs of a set of migrations become an observation. Pure. */
 import { defined } from '../../../app/defined.ts';
+import { valueAt } from '../../../app/raw-value.ts';
 import { readNames, readReport, type JobReport } from '../../../migration/job-report.ts';
 import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
@@ -31,7 +32,11 @@ export function observeMigrations(input: MigrationsInput): MigrationsObservation
   const jobs = input.jobs.filter((job) => !isContract(job));
   const other = jobs.find((job) => setOf(job) !== set && !isFinished(job));
   if (other !== undefined) {
-    const about = defined({ set: setOf(other), problem: startProblem(other, input) });
+    const about = defined({
+      set: setOf(other),
+      problem: startProblem(other, input),
+      progress: commandProgress(other, input),
+    });
     return { state: 'running', ...about, applied: 0, pending: files, ...contract };
   }
   const job = jobs.find((candidate) => setOf(candidate) === set);
@@ -59,8 +64,26 @@ function observeWork(
 ): { state: 'running'; progress?: string } | { state: 'held'; problem: string } {
   const words = lastWords(podsOf(job, input.pods));
   if (!holds(job, 'Failed'))
-    return { state: 'running', ...defined({ progress: startProblem(job, input) ?? words }) };
+    return {
+      state: 'running',
+      ...defined({ progress: startProblem(job, input) ?? words ?? commandProgress(job, input) }),
+    };
+  if (conditionOf(job, 'Failed')?.reason === 'DeadlineExceeded')
+    return { state: 'held', problem: 'the command was stopped at its time limit (migrations.timeout)' };
   return { state: 'held', problem: words ?? conditionOf(job, 'Failed')?.message ?? 'the Job failed' };
+}
+
+/** Of a running `migrations.run`. It gives the start and not the time since, which would change the status in every reconcile. */
+function commandProgress(job: Job, { pods }: MigrationsInput): string | undefined {
+  const [pod] = youngestFirst(podsOf(job, pods));
+  const since = valueAt(pod, 'status', 'containerStatuses', '0', 'state', 'running', 'startedAt');
+  if (typeof since !== 'string' || valueAt(pod, 'spec', 'containers', '0', 'command', '0') !== '/bin/sh')
+    return undefined;
+  const { name, namespace = '' } = job.metadata;
+  return (
+    `the command has been running since ${since}; its output: holdfast logs migrations. If it hangs, deploy a corrected one ` +
+    `or set migrations.timeout, and then stop it: kubectl delete job ${name} --namespace ${namespace}`
+  );
 }
 
 /**

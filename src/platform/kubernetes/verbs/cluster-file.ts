@@ -1,6 +1,7 @@
 /** A `holdfast.yaml` as a cluster can run it: what only a machine has is refused with its place in the file. */
 import { readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
+import { dotenvClashes } from '../../../app/dotenv-clashes.ts';
 import { FileError, formatPath } from '../../../app/file-error.ts';
 import { loadApp } from '../../../app/load.ts';
 import type { App, ExternalDatabase, Service, ValueSource } from '../../../app/model.ts';
@@ -33,6 +34,11 @@ export async function loadClusterFile(path: string | undefined, cwd: string): Pr
   }));
   if (problems.length > 0) throw new FileError(problems);
   return { app, spec: yaml.data as Readonly<Record<string, unknown>>, folder };
+}
+
+/** The image usually has a copy of the folder's `.env`. With an external database a pod gets the URL only. */
+export async function clusterDotenvClashes({ app, folder }: ClusterFile): Promise<string[]> {
+  return app.database?.topology === 'external' ? [] : dotenvClashes(app, folder);
 }
 
 /** In the order of the file's keys. Pure. */
