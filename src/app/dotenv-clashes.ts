@@ -39,7 +39,7 @@ async function dotenvFiles({ run = '' }: Service, folder: string): Promise<strin
   const folders = [...new Set([folder, ...inside])];
   const files = new Set<string>();
   for (const place of folders)
-    for (const name of (await readdir(place).catch(() => [])).toSorted())
+    for (const name of (await readdir(place).catch((): string[] => [])).toSorted())
       if (LOADED.test(name)) files.add(join(place, name));
   const options = [
     ...run.matchAll(/(?:--env-file[\w-]*|dotenv_config_path|dotenv\s+-[ef])[=\s]+['"]?([^\s'";&|]+)/gi),

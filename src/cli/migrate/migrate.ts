@@ -6,6 +6,7 @@
 import { writeFile } from 'node:fs/promises';
 import { UserError } from '../../app/failure.ts';
 import { parseDuration } from '../../app/units.ts';
+import type { Status } from '../../controller/status.ts';
 import { counted } from '../../app/words.ts';
 import { waitForDatabase, type ReportWait } from '../../database/wait.ts';
 import { describeBackfill } from '../../migration/backfill/chunk-progress.ts';
@@ -192,11 +193,16 @@ async function statusOfApplication(options: CommonOptions, context: VerbContext)
     const { applied, pending } = migrations;
     // On a cluster the number of files in an image is not known.
     print(context, applied + pending === 0 ? state : `${state}: ${applied} applied, ${pending} pending`);
-    if ('problem' in migrations && migrations.problem !== undefined) print(context, migrations.problem);
-    else if (migrations.state === 'running')
-      for (const { part, reason } of status?.waiting ?? []) if (part === 'migrations') print(context, reason);
+    const detail = status && detailOf(status);
+    if (detail !== undefined) print(context, detail);
   }
   return ['applied', 'none'].includes(migrations.state) ? 0 : EXIT_FAILED;
+}
+
+function detailOf({ migrations, waiting }: Status): string | undefined {
+  return migrations.state === 'running'
+    ? waiting.find(({ part }) => part === 'migrations')?.reason
+    : migrations.problem;
 }
 
 function milliseconds(option: string, text: string): number {
