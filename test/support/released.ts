@@ -1,15 +1,20 @@
 /** Earlier versions of Holdfast, from the history of this clone. */
 import { execFileSync } from 'node:child_process';
-import { mkdtemp, rm, symlink } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { program } from './programs.ts';
 
 /** The first release. */
 export const RELEASED = 'b4f2f80';
 
 /** The last release with state version 1, and without stamps in the data. */
 export const UNSTAMPED = 'c813e8b';
+
+/** The last release whose controller reports no version. */
+export const UNVERSIONED = '54b671c';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -37,6 +42,30 @@ export async function checkOut(
   return {
     folder,
     program: join(folder, 'bin', 'holdfast.js'),
+    [Symbol.asyncDispose]: () => rm(folder, { recursive: true, force: true }),
+  };
+}
+
+export interface ProgramCopy extends CheckedOut {
+  /** Sets keys of its package.json, which makes it other code or another version. */
+  change(keys: object): Promise<void>;
+}
+
+/** A second installation of the program under test. */
+export async function copyOfProgram(): Promise<ProgramCopy> {
+  const root = join(program, '../..');
+  const folder = await mkdtemp(join(tmpdir(), 'holdfast-copy-'));
+  for (const path of ['bin', 'package.json', existsSync(join(root, 'src')) ? 'src' : 'dist'])
+    await cp(join(root, path), join(folder, path), { recursive: true });
+  await symlink(join(repository, 'node_modules'), join(folder, 'node_modules'));
+  const manifest = join(folder, 'package.json');
+  return {
+    folder,
+    program: join(folder, 'bin', 'holdfast.js'),
+    async change(keys) {
+      const before = JSON.parse(await readFile(manifest, 'utf8')) as object;
+      await writeFile(manifest, JSON.stringify({ ...before, ...keys }));
+    },
     [Symbol.asyncDispose]: () => rm(folder, { recursive: true, force: true }),
   };
 }
