@@ -25,6 +25,12 @@ export function requireStillRunning(error: unknown): never {
   throw error instanceof NotRunning ? new ControllerLost({ cause: error }) : error;
 }
 
+/** For `.catch`, where a controller may be replaced at any moment: undefined when there is none just now. */
+export function unlessGone(error: unknown): undefined {
+  if (error instanceof NotRunning || error instanceof ControllerLost) return undefined;
+  throw error;
+}
+
 /** How long an answer may take: to a question, and to a wish, of which ending everything is the longest; ms. */
 const QUESTION_TIMEOUT = 10_000;
 const WISH_TIMEOUT = 120_000;

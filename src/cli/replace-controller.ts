@@ -14,7 +14,7 @@ import { MIGRATIONS } from '../platform/machine/migration-command.ts';
 import { isAlive } from '../platform/process-identity.ts';
 import type { ControllerMismatch } from '../platform/version-mismatch.ts';
 import type { ApplicationPlace } from './application-place.ts';
-import { controlClient } from './control-client.ts';
+import { controlClient, unlessGone } from './control-client.ts';
 import { runningMismatch } from './running-version.ts';
 import { print } from './output.ts';
 import { shellValues } from './shell-values.ts';
@@ -58,7 +58,7 @@ export async function stopOutdatedController(
     `Replacing the controller (pid ${old.pid}): ${mismatch.found}. Services keep running.${terminal}`,
     'stderr',
   );
-  process.kill(old.pid, 'SIGKILL');
+  kill(old);
   const lock = await lockFile({
     path: state.lock,
     searchPath: shell['PATH'] ?? '',
@@ -67,6 +67,14 @@ export async function stopOutdatedController(
   await lock?.close();
   if (isAlive(old)) throw new OperationError(`the old controller (pid ${old.pid}) did not stop`);
   return shell;
+}
+
+function kill(old: StartedProcess): void {
+  try {
+    process.kill(old.pid, 'SIGKILL');
+  } catch (error) {
+    if (isAlive(old)) throw error;
+  }
 }
 
 function requireReplaceable(
@@ -94,7 +102,7 @@ async function untilNoMigration(
   const client = controlClient(controlSocket(state));
   const limit = AbortSignal.any([AbortSignal.timeout(MIGRATIONS_TIMEOUT), context.interrupted]);
   for (let isFirst = true; !limit.aborted; isFirst = false) {
-    const { migrations } = (await client.status()) ?? {};
+    const { migrations } = (await client.status().catch(unlessGone)) ?? {};
     if (![migrations?.state, migrations?.contract?.state].includes('running')) return;
     if ((await survivors(state)).some(({ record }) => record.id === MIGRATIONS)) return;
     if (isFirst) print(context, 'Waiting for the old controller to finish its migrations.', 'stderr');

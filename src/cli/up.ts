@@ -15,7 +15,13 @@ import { refuseOrphans } from '../platform/machine/orphans.ts';
 import { controlSocket, stateFolder } from '../platform/machine/state-folder.ts';
 import { openStateFolder } from '../platform/machine/open-state-folder.ts';
 import { ownProgram } from '../platform/own-program.ts';
-import { ControllerLost, controlClient, NotRunning, requireStillRunning } from './control-client.ts';
+import {
+  ControllerLost,
+  controlClient,
+  NotRunning,
+  requireStillRunning,
+  unlessGone,
+} from './control-client.ts';
 import { follow } from './follow.ts';
 import { lastLines } from './log-reader.ts';
 import { describeProblems, EXIT_FAILED, EXIT_TAKEN, EXIT_USER, print, printJson, warn } from './output.ts';
@@ -173,9 +179,9 @@ async function applyToRunning(target: Target, options: UpOptions, context: VerbC
 /** Replaces a controller that runs other code. @returns whether this command has started the one that runs now */
 async function upgradeController(target: Target, context: VerbContext): Promise<boolean> {
   const client = clientOf(target);
-  if ((await runningMismatch(target.state)) === undefined) return false;
-  const { stopOutdatedController } = await import('./replace-controller.ts');
-  const shell = await stopOutdatedController(target, context);
+  const shell =
+    (await runningMismatch(target.state)) &&
+    (await (await import('./replace-controller.ts')).stopOutdatedController(target, context));
   const started = shell && (await startController({ ...target, shell }));
   if (started !== undefined) {
     const quit = AbortSignal.any([started.gone, context.interrupted, AbortSignal.timeout(DETACH_GRACE)]);
@@ -186,6 +192,7 @@ async function upgradeController(target: Target, context: VerbContext): Promise<
       throw await started.why();
     }
   }
+  // Another `up` may be replacing it just now.
   await reachController(client, context.interrupted);
   return false;
 }
@@ -275,19 +282,14 @@ async function reachController(client: MachineControl, interrupted: AbortSignal)
 }
 
 async function isRunning(client: MachineControl): Promise<boolean> {
-  return (await statusOrNotRunning(client)) !== 'not running';
+  return (await client.status().then(() => true, unlessGone)) ?? false;
 }
 
 async function statusOf(client: MachineControl): Promise<Status | undefined> {
-  const answer = await statusOrNotRunning(client);
-  return answer === 'not running' ? undefined : answer;
-}
-
-async function statusOrNotRunning(client: MachineControl): Promise<Status | undefined | 'not running'> {
   try {
     return await client.status();
   } catch (error) {
-    if (error instanceof NotRunning) return 'not running';
+    if (error instanceof NotRunning) return undefined;
     throw error;
   }
 }

@@ -71,8 +71,9 @@ test('what the first release runs goes on under this version, which looks after 
   );
   await app.edit(' KEY: { file: missing.txt },', '');
 
-  // This shell lacks the variable that the file takes from it.
-  assert.ok((await app.must('up', '--detach')).stderr.includes(mismatch));
+  // Two at once, from shells that lack the variable that the file takes from them.
+  const both = await Promise.all([app.must('up', '--detach'), app.must('up', '--detach')]);
+  assert.ok(both.some(({ stderr }) => stderr.includes(mismatch)));
   assert.deepEqual(app.pids(), before);
   assert.equal((await app.must('status')).stderr, '');
   for (const { calls, instance } of (await callAll(port, USERS)).values())
