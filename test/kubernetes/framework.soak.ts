@@ -4,10 +4,13 @@ import { after, before, describe, it } from 'node:test';
 import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
+import { version } from '../../src/platform/own-build.ts';
 import { until } from '../cluster/until.ts';
+import { AppFolder } from '../support/app-folder.ts';
 import { buildImages } from './support/cluster.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
 import { loadWithFile } from './support/more-tags.ts';
+import { onCluster } from './support/shop-folder.ts';
 
 /** On a machine that is busy with something else too; ms. */
 const READY_WITHIN = 240_000;
@@ -41,7 +44,7 @@ if (process.argv[2] === 'migrate') {
 
 const IMAGE = 'localhost/community/login:framework';
 
-function spec(run: string): object {
+function spec(run: string, limit: object): object {
   return {
     name: NAME,
     services: {
@@ -50,7 +53,7 @@ function spec(run: string): object {
     },
     routes: { '/': 'web' },
     database: { topology: 'single', storage: '256Mi' },
-    migrations: { run },
+    migrations: { run, ...limit },
   };
 }
 
@@ -66,13 +69,13 @@ describe('an application of a framework on a cluster', () => {
   });
   after(() => resources.disposeAsync());
 
-  const apply = async (run: string): Promise<void> => {
+  const apply = async (run: string, limit: object = {}): Promise<void> => {
     const metadata = { namespace: space.name, name: NAME };
     await holdfast.client.apply({
       apiVersion: 'holdfast.dev/v1alpha1',
       kind: 'App',
       metadata,
-      spec: spec(run),
+      spec: spec(run, limit),
     } as KubeObject);
   };
   const when = async (what: string, holds: (status: Status) => boolean): Promise<Status> => {
@@ -114,5 +117,33 @@ describe('an application of a framework on a cluster', () => {
     const status = await when('it is held', ({ migrations }) => migrations.state === 'held');
     assert.match(status.migrations.problem ?? '', /no such column/);
     assert.match(await answer(), /mail/);
+  });
+
+  it('reports a command that hangs with its output, and stops it at migrations.timeout', async () => {
+    await using folder = await AppFolder.create(`name: ${NAME}\nservices: { web: { image: '${IMAGE}' } }\n`, {
+      env: { KUBECONFIG: holdfast.cluster.kubeconfig },
+    });
+    await apply('echo all migrated; exec sleep 3600', { timeout: '30s' });
+    await until('status shows it', READY_WITHIN, async () => {
+      const { stdout } = await onCluster(folder, space.name, ['status']);
+      return /running since .*kubectl delete job[^]*last lines of migrations\s+all migrated/.test(stdout);
+    });
+    await when('it has timed out', ({ migrations }) => /migrations\.timeout/.test(migrations.problem ?? ''));
+    assert.match(await answer(), /mail/);
+
+    const { stdout } = await onCluster(folder, space.name, ['doctor']);
+    const same = ['CLI', 'controller', 'chart holdfast'].map((part) => `${part} ${version()}`);
+    assert.match(stdout, new RegExp(`✔ versions +${same.join(', ')}`));
+    const metadata = { namespace: space.name, name: NAME, labels: { 'helm.sh/chart': 'app-0.1.0' } };
+    await holdfast.client.apply({
+      apiVersion: 'holdfast.dev/v1alpha1',
+      kind: 'App',
+      metadata,
+      spec: spec('true', {}),
+    } as KubeObject);
+    assert.match(
+      (await onCluster(folder, space.name, ['status'])).stderr,
+      /differ: .*chart app 0\.1\.0 or 0\.2\.0/,
+    );
   });
 });
