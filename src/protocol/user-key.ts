@@ -8,6 +8,7 @@
  * header is taken as it is, since headers know no encoding.
  */
 import type { UserKey } from '../app/model.ts';
+import { assignLines, plain } from './assigned-cookie.ts';
 
 /** How a backend finds the user of a request. */
 export interface KeyLines {
@@ -17,6 +18,13 @@ export interface KeyLines {
   readonly key: string;
   /** Conditions that all hold when the request names a user. */
   readonly condition: string;
+  /** Why a request names no user: the first whose condition holds is the cause, and the last has none. */
+  readonly refusals: readonly Refusal[];
+}
+
+export interface Refusal {
+  readonly cause: string;
+  readonly condition?: string;
 }
 
 /** The part of Node's `IncomingMessage` that can name a user. */
@@ -34,16 +42,16 @@ interface Place {
   readonly is: string;
   /** Matches a text that is refused nevertheless. */
   readonly not: string;
-  /** HAProxy's expression for the key, decoded; of a text that is not refused. */
+  /** HAProxy's expression for the key, still encoded; of a text that is not refused. */
   readonly value: string;
+  /** What to say if `not` matches, and if `is` does not. */
+  readonly causes: { readonly not: string; readonly is: string };
   /** Whether `+` is a space, as in forms. */
   readonly isForm: boolean;
 }
 
 /** The variable that holds the user, where the user is not named by a header. */
 const USER = 'var(txn.user)';
-const ASSIGNED = 'var(txn.assigned)';
-const IS_ASSIGNED = `{ ${ASSIGNED} -m found }`;
 
 /** The lines for a backend whose users are named by `key`; names are as the schema has them. */
 export function keyLines(key: UserKey): KeyLines {
@@ -51,20 +59,56 @@ export function keyLines(key: UserKey): KeyLines {
     // The whole header: `req.hdr` would cut it at commas.
     const value = `req.fhdr(${key.name})`;
     const condition = `{ req.fhdr_cnt(${key.name}) eq 1 } { ${value},length gt 0 }`;
-    return { rules: [], key: value, condition };
+    const refusals = [
+      { cause: 'The header is missing.', condition: `{ req.fhdr_cnt(${key.name}) eq 0 }` },
+      { cause: 'The header is there more than once.', condition: `{ req.fhdr_cnt(${key.name}) gt 1 }` },
+      { cause: 'The header is empty.' },
+    ];
+    return { rules: [], key: value, condition, refusals };
   }
-  const { text, is, not, value } = placeOf(key);
-  const once = key.kind === 'cookie' ? '{ req.fhdr_cnt(cookie) eq 1 } ' : '';
-  const found = `${once}{ ${text} -m reg '${is}' } !{ ${text} -m reg '${not}' }`;
-  return {
-    rules: [
-      ...(key.kind === 'cookie' && key.assign ? assignLines(key.name) : []),
-      `http-request set-var(txn.user) '${value}' if ${found}`,
-    ],
+  const { text, is, not, value, causes, isForm } = placeOf(key);
+  const [matches, isRefused] = [`{ ${text} -m reg '${is}' }`, `{ ${text} -m reg '${not}' }`];
+  const found = `${matches} !${isRefused}`;
+  const named = {
     // A copy: in `use-server`, HAProxy 2.6 finds no server by a hash of the variable itself.
     key: `${USER},concat()`,
     condition: `{ ${USER},length gt 0 }`,
   };
+  const ambiguous = { cause: causes.not, condition: isRefused };
+  if (key.kind === 'cookie')
+    return {
+      ...named,
+      rules: [
+        ...(key.assign ? assignLines(key.name) : []),
+        `http-request set-var(txn.user) '${value}' if { req.fhdr_cnt(cookie) eq 1 } ${found}`,
+        // Where the decoding fails, the variable keeps its value.
+        `http-request set-var(txn.user) ${USER},url_dec`,
+      ],
+      refusals: [
+        { cause: 'The request has more than one Cookie header.', condition: '{ req.fhdr_cnt(cookie) gt 1 }' },
+        ambiguous,
+        { cause: causes.is },
+      ],
+    };
+  return {
+    ...named,
+    rules: [`http-request set-var(txn.user) '${value},url_dec(${Number(isForm)})' if ${found}`],
+    refusals: [
+      ambiguous,
+      { cause: 'Its percent-encoding is broken.', condition: matches },
+      { cause: causes.is },
+    ],
+  };
+}
+
+/**
+ * HAProxy's expressions for the key that a response gives to the user by setting the cookie. The first that has a value
+ * counts. `res.cook` would end the value at a comma.
+ */
+export function keysSetBy(cookie: string): string[] {
+  const line = String.raw`([^\n]*\n)*`;
+  const value = String.raw`res.hdrs,regsub("^${line}set-cookie: *${plain(cookie)} *= *([^;\r]*[^; \r])${line}$","\2"),${UNQUOTE}`;
+  return [`${value},url_dec`, value];
 }
 
 /** What a request must have, in words for whoever sent one without. */
@@ -97,7 +141,16 @@ export function userKeyOf(key: UserKey, request: KeyedRequest): Buffer | undefin
   const text = textOf(key, request);
   if (text === undefined || new RegExp(not).test(text)) return undefined;
   const encoded = new RegExp(is).exec(text)?.[2];
-  return encoded === undefined ? undefined : decoded(encoded, isForm);
+  if (encoded === undefined) return undefined;
+  return key.kind === 'cookie' ? cookieKey(encoded) : decoded(encoded, isForm);
+}
+
+const UNQUOTE = String.raw`regsub("^\"(.*)\"$","\1")`;
+
+/** Quotes around a value are no part of it. Not every framework percent-encodes, so a bare `%` is taken as it is. */
+function cookieKey(value: string): Buffer | undefined {
+  const bare = value.replace(/^"(.*)"$/, '$1');
+  return bare === '' ? undefined : (decoded(bare, false) ?? Buffer.from(bare, 'latin1'));
 }
 
 function placeOf(key: Exclude<UserKey, { kind: 'header' }>): Place {
@@ -113,15 +166,19 @@ function placeOf(key: Exclude<UserKey, { kind: 'header' }>): Place {
 
 /**
  * As RFC 6265 has it, where HAProxy's own `req.cook` goes by RFC 2965 and loses a cookie that stands behind
- * a comma or a quote. A value in quotes would have two spellings.
+ * a comma or a quote. The value is all up to the next `;`, as a browser stores it.
  */
 function cookiePlace(cookie: string): Place {
   const name = ` *${plain(cookie)} *=`;
   return {
     text: 'req.fhdr(cookie)',
-    is: `(^|;)${name} *([^; "]+) *(;|$)`,
+    is: `(^|;)${name} *([^; ]([^;]*[^; ])?) *(;|$)`,
     not: `(^|;)${name}(.*;)?${name}`,
-    value: String.raw`req.fhdr(cookie),regsub("^(.*;)?${name} *([^; ]+).*$","\2"),url_dec`,
+    value: String.raw`req.fhdr(cookie),regsub("^(.*;)?${name} *([^;]*[^; ]).*$","\2"),${UNQUOTE}`,
+    causes: {
+      not: 'The cookie is there more than once. A browser does that if it was set with different Path or Domain attributes.',
+      is: 'The cookie is missing or empty.',
+    },
     isForm: false,
   };
 }
@@ -136,7 +193,11 @@ function queryPlace(parameter: string): Place {
     text: 'query',
     is: `(^|&)${plain(parameter)}=([^&;]+)(&|$)`,
     not: `(^|[&;])${name}([=&;].*[&;]|[&;])${name}([=&;]|$)`,
-    value: String.raw`query,regsub("^(.*&)?${plain(parameter)}=([^&]+).*$","\2"),url_dec(1)`,
+    value: String.raw`query,regsub("^(.*&)?${plain(parameter)}=([^&]+).*$","\2")`,
+    causes: {
+      not: 'The parameter is there more than once.',
+      is: 'The parameter is missing or empty, has a percent-encoded name, or has a ";" that is not written as %3B.',
+    },
     isForm: true,
   };
 }
@@ -152,33 +213,13 @@ function pathPlace(segment: number): Place {
     text: 'path',
     is: `^(/[^/]+){${segment - 1}}/([^/]+)(/|$)`,
     not: String.raw`${dots}|[\\]|${disguised}`,
-    value: `path,field(${segment + 1},/),url_dec`,
+    value: `path,field(${segment + 1},/)`,
+    causes: {
+      not: 'The path has a segment "." or "..", a backslash, or an encoded slash in or before that segment.',
+      is: 'That segment, or one before it, is missing or empty.',
+    },
     isForm: false,
   };
-}
-
-/**
- * A user without the cookie gets one: 122 random bits, which the service sees at once as if the browser had
- * sent them. Without an end it lives as long as the browser; a shared cache must not keep it.
- */
-function assignLines(cookie: string): string[] {
-  const name = ` *${plain(cookie)} *=`;
-  const withoutEmpty = `req.fhdr(cookie),regsub("(^|;)(${name} *(;|$))+",";",g)`;
-  const given = `${IS_ASSIGNED} !{ res.cook(${cookie}) -m found }`;
-  return [
-    `http-request set-var(txn.assigned) uuid() if { req.fhdr_cnt(cookie) le 1 } !{ req.fhdr(cookie) -m reg '(^|;)${name} *[^; ]' }`,
-    `http-request set-var(txn.secure) str('; Secure') if ${IS_ASSIGNED} { ssl_fc }`,
-    `http-request set-var(txn.secure) str('; Secure') if ${IS_ASSIGNED} { req.hdr(x-forwarded-proto) -i https }`,
-    `http-request set-header Cookie '%[${withoutEmpty}]; ${cookie}=%[${ASSIGNED}]' if ${IS_ASSIGNED} { req.fhdr_cnt(cookie) eq 1 }`,
-    `http-request add-header Cookie '${cookie}=%[${ASSIGNED}]' if ${IS_ASSIGNED} { req.fhdr_cnt(cookie) eq 0 }`,
-    `http-response add-header Cache-Control private if ${given}`,
-    `http-response add-header Set-Cookie '${cookie}=%[${ASSIGNED}]; Path=/; HttpOnly; SameSite=Lax%[var(txn.secure)]' if ${given}`,
-  ];
-}
-
-/** A pattern for the name, which has only letters, digits, `-`, `_` and `.`. */
-export function plain(name: string): string {
-  return name.replaceAll('.', '[.]');
 }
 
 /** A pattern for the name with any of its characters percent-encoded. */

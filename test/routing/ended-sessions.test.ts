@@ -181,6 +181,16 @@ test('a service that deletes the cookie that names the user ends the session, an
   }
 });
 
+test('a cookie that a service sets is sticky however its value is written', async () => {
+  const login = await Login.start(COOKIE);
+  const values = ['"abc:9"', '"a b%3A"', '{"a":1,"b":2}', '100%'];
+  for (const value of values)
+    await login.ask('before', { 'set-cookie': ['xmy.sid=x', `my.sid=${value}; Path=/`, 'z=1'] });
+  await login.move();
+  for (const value of values) assert.equal((await login.ask(value)).body, 'login-1', value);
+  assert.equal((await login.ask('x')).body, 'login-2');
+});
+
 test('a service that sets the cookie that names the user keeps her, whoever owns the new key', async () => {
   const login = await Login.start(COOKIE);
   await login.ask('before', { 'set-cookie': ['other=x', 'my.sid=after%20login; Path=/; HttpOnly'] });

@@ -149,7 +149,7 @@ const text = (beginnings: string, pieces: string): fc.Arbitrary<string> =>
 const ENCODED = '%61|%00|%zz|%|%2|%E9|%C3%A6|%25|%20|%26|+|%2B|a|ann|\\';
 
 const ofCookie = (name: string): fc.Arbitrary<Odd> => {
-  const pieces = `${ENCODED}|${name}|${name}=|; ${name}=x|${name.toUpperCase()}=|=|;| |; |"|,|x=1; |\t|\xe9|$`;
+  const pieces = `${ENCODED}|${name}|${name}=|; ${name}=x|${name.toUpperCase()}=|=|;| |; |"|""|"a b"|,|x=1; |\t|\xe9|$`;
   return fc
     .array(text(`|${name}=|a=b; ${name} = `, pieces), { minLength: 1, maxLength: 2 })
     .map((values) => ({ target: '/', headers: values.map((value) => `Cookie: ${value}`) }));
@@ -211,6 +211,30 @@ test('a cookie is found among others, whatever those hold', async () => {
   await assertKey('cookie', undefined, '/', ['Cookie: sid=']);
 });
 
+test('a cookie is read as frameworks write it: in quotes, with spaces, commas, JSON or a bare percent sign', async () => {
+  for (const [value, key] of [
+    ['"abc:9"', 'abc:9'],
+    ['"a b,c" ', 'a b,c'],
+    ['"a%3Ab"', 'a:b'],
+    [String.raw`"a\"b\073"`, String.raw`a\"b\073`],
+    ['{"id":1,"of":"x y"}', '{"id":1,"of":"x y"}'],
+    ['%41b%zz', '%41b%zz'],
+    ['"', '"'],
+    ['""', undefined],
+  ] as const)
+    await assertKey('cookie', key, '/', [`Cookie: a="b"; sid=${value}; c="d"`]);
+});
+
+test('every cookie that earlier releases accepted is still the same key', () => {
+  const released = fc.stringMatching(/^([!#$&-:<-~\t]|%[0-7][0-9A-F]){1,12}$/);
+  const check = (value: string): void =>
+    assert.deepEqual(
+      userKeyOf(KEYS.cookie, { rawHeaders: ['Cookie', `a=b; sid = ${value} ; c=d`] }),
+      Buffer.from(decodeURIComponent(value)),
+    );
+  fc.assert(fc.property(released, check), { seed: 1, numRuns: 500 });
+});
+
 test('two spellings of a parameter are one user, two parameters are none', async () => {
   for (const spelling of ['zo%C3%AB+x', '%7a%6f%c3%AB%20x'])
     await assertKey('query', 'zoë x', `/?a=b&user.id=${spelling}`);
@@ -255,6 +279,7 @@ test('a user without the cookie gets one, is routed by it at once, and keeps it'
     '',
     'a=b',
     '__Host-s.1=; a=b',
+    '__Host-s.1=""; a=b',
     'a=b; __Host-s.1=;__Host-s.1= ',
     'x__Host-s.1=1; __Host-sX1=1',
   ]) {
@@ -270,7 +295,7 @@ test('a user without the cookie gets one, is routed by it at once, and keeps it'
     assert.equal((JSON.parse(again.body) as Seen).router, told(key));
     keys.add(key);
   }
-  assert.equal(keys.size, 5);
+  assert.equal(keys.size, 6);
 });
 
 test('a cookie that is assigned over TLS is for TLS only, and the one that the service itself sets wins', async () => {

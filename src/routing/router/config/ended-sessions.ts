@@ -6,7 +6,7 @@
  * the entry stays and is marked, which is taught like the pin itself; the next session takes the mark away.
  */
 import type { UserKey } from '../../../app/model.ts';
-import { plain } from '../../../protocol/user-key.ts';
+import { plain } from '../../../protocol/assigned-cookie.ts';
 
 /** Variable that has the key of the user's pin, whether there is one or not. */
 export const PIN = 'txn.pin';

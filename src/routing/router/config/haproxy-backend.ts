@@ -12,7 +12,8 @@ import { address, quoted, token } from './haproxy-words.ts';
 import { changesFile, freedFile, mapFile, ownerExpression } from './router-maps.ts';
 import type { BackendSpec, RouterSpec, ServerSpec, StatefulSpec } from './router-spec.ts';
 import { xxh64 } from '../../tables/xxh64.ts';
-import { keyLines, keyNeeded } from '../../../protocol/user-key.ts';
+import { reserveLines } from '../../../protocol/assigned-cookie.ts';
+import { keyLines, keyNeeded, keysSetBy } from '../../../protocol/user-key.ts';
 import { HAS_SUCCESSOR } from './router-end.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
 import { PINS_KNOWN, WAIT_FOR_PINS } from './wait-for-pins.ts';
@@ -56,11 +57,20 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     // While the path changes with a release, instances of the other version answer 404: they are as well as before.
     '  http-check expect status 200-499',
     ...checkTimeout(backend),
+    ...reserveLines(cookiesOfOthers(backend, spec)).map((line) => `  ${line}`),
     ...(stateful === undefined ? STATELESS_LINES : statefulLines(service, stateful, spec)),
     ...backend.servers.map((server) => serverLine(server, stateful)),
     `  server ${NEXT_WORKER} ${quoted(`unix@${spec.sockets.next}`)} id ${NEXT_ID} weight 0`,
     '',
   ];
+}
+
+/** The cookies that the router assigns for other services, which a page of this one may call. */
+function cookiesOfOthers({ stateful }: BackendSpec, { backends }: RouterSpec): string[] {
+  const own = stateful?.key.kind === 'cookie' ? stateful.key.name : undefined;
+  const keys = backends.flatMap((backend) => backend.stateful?.key ?? []);
+  const names = keys.flatMap((key) => (key.kind === 'cookie' && key.assign ? token(key.name, 'cookie') : []));
+  return [...new Set(names)].filter((name) => name !== own);
 }
 
 /**
@@ -104,11 +114,15 @@ function checkTimeout({ checkMs = 0, stateful }: BackendSpec): string[] {
 function statefulLines(service: string, stateful: StatefulSpec, { fleet }: RouterSpec): string[] {
   const userKey = stateful.key;
   if (userKey.kind !== 'path') token(userKey.name, userKey.kind);
-  const { rules, key, condition } = keyLines(userKey);
+  const { rules, key, condition, refusals } = keyLines(userKey);
   const needed = `This service tells its users apart by ${keyNeeded(userKey)}.\n`;
   const named = [
     ...rules.map((rule) => `  ${rule}`),
-    `  http-request return status 400 content-type text/plain string ${quoted(needed)} unless ${condition}`,
+    `  http-request set-var(txn.named) bool(true) if ${condition}`,
+    ...refusals.map(
+      ({ cause, condition: isCause = 'TRUE' }) =>
+        `  http-request return status 400 content-type text/plain string ${quoted(`${needed}${cause}\n`)} if !{ var(txn.named) -m found } ${isCause}`,
+    ),
   ];
   return stateful.pins === false
     ? [...HAND_OVER_LINES, ...named, WAIT_FOR_INSTANCE_LINE, NEXT_WORKER_LINE, ...ownerLines(service, key)]
@@ -162,7 +176,7 @@ function pinLines(service: string, stateful: StatefulSpec, key: string, sharesPi
     `  ${table} srvkey name ${STORES_MARK} peers ${PEERS}`,
     `  stick match var(${PIN}) unless ${FOLLOWS_MAP} || ${HAS_SUCCESSOR}`,
     // Of several rules for one table HAProxy follows the first that holds.
-    ...(stateful.key.kind === 'cookie' ? [nextPinLine(stateful.key.name)] : []),
+    ...(stateful.key.kind === 'cookie' ? nextPinLines(stateful.key.name) : []),
     `  stick store-response var(${PIN}) if ${BEGINS}`,
     `  http-request set-var(${PIN}) ${key},${DIGEST}`,
     `  acl is_new var(${PIN}),table_server_id(${service}) -m int ${noPin}`,
@@ -176,9 +190,9 @@ function pinLines(service: string, stateful: StatefulSpec, key: string, sharesPi
 }
 
 /** A service that sets the cookie itself, as at a login, has the session that goes with it: the user's next key is pinned there. */
-function nextPinLine(cookie: string): string {
+function nextPinLines(cookie: string): string[] {
   const sets = `{ res.cook(${cookie}) -m found } !{ ${deletes(cookie)} }`;
-  return `  stick store-response res.cook(${cookie}),url_dec,${DIGEST} if ${sets}`;
+  return keysSetBy(cookie).map((key) => `  stick store-response '${key},${DIGEST}' if ${sets}`);
 }
 
 const FOLLOWS_MAP = '{ var(txn.follows) -m found }';

@@ -1,7 +1,7 @@
 /**
  * The configuration of the router, as text for HAProxy 2.6 and later. Nothing is evaluated for a stateless
- * service beyond the choice of its backend, whether there is an instance, and whether it may be asked again; `haproxy-backend.ts` has what
- * holds for stateful ones.
+ * service beyond the choice of its backend, whether there is an instance, whether it may be asked again, and whether a
+ * cookie is to be reserved for another service; `haproxy-backend.ts` has what holds for stateful ones.
  *
  * Other files are named by file name alone: HAProxy must run in the folder that holds them, which keeps the
  * folder's own name, whatever is in it, out of HAProxy's expressions.

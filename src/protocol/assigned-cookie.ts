@@ -1,0 +1,98 @@
+/**
+ * The lines by which HAProxy gives a cookie to a browser that has none.
+ *
+ * A page often sends several requests at once, and each would get a cookie of its own. So the response with the page
+ * reserves a value in a second cookie, which all of those requests carry, and the first of them to be answered removes it.
+ * That response must not set the real cookie: the browser may have one that it did not send for the page (another `Path`,
+ * `SameSite=Strict`), and a session would be overwritten or doubled.
+ */
+
+const ASSIGNED = 'var(txn.assigned)';
+const IS_ASSIGNED = `{ ${ASSIGNED} -m found }`;
+const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
+/** At the end of the name, so that a prefix such as `__Host-` protects both cookies. */
+const RESERVED = '.holdfast-next';
+const UUID = '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}';
+
+/** Whether a cookie of this name only reserves a value, and names no session. */
+export function isReservation(cookie: string): boolean {
+  return cookie.endsWith(RESERVED);
+}
+
+/** A pattern for the name, which has only letters, digits, `-`, `_` and `.`. */
+export function plain(name: string): string {
+  return name.replaceAll('.', '[.]');
+}
+
+/**
+ * For the service that the cookie routes to. The value has 122 random bits, and the service sees it at once as if the
+ * browser had sent it. It lives as long as the browser; a shared cache must not keep it.
+ */
+export function assignLines(cookie: string): string[] {
+  const withoutEmpty = String.raw`req.fhdr(cookie),regsub("(^|;)( *${plain(cookie)} *= *(\"\" *)?(;|$))+",";",g)`;
+  const reserved = String.raw`req.fhdr(cookie),regsub("^(.*;)? *${plain(cookie + RESERVED)}=(${UUID}) *(;.*)?$","\2")`;
+  const given = `${IS_ASSIGNED} !{ res.cook(${cookie}) -m found }`;
+  return [
+    `http-request set-var(txn.assigned) uuid() if { req.fhdr_cnt(cookie) le 1 } !${hasValue(cookie)}`,
+    `http-request set-var(txn.reserved) '${reserved}' if ${IS_ASSIGNED} ${hasReservation(cookie)}`,
+    'http-request set-var(txn.assigned) var(txn.reserved) if { var(txn.reserved) -m found }',
+    ...secureLines(IS_ASSIGNED),
+    `http-request set-header Cookie '%[${withoutEmpty}]; ${cookie}=%[${ASSIGNED}]' if ${IS_ASSIGNED} { req.fhdr_cnt(cookie) eq 1 }`,
+    `http-request add-header Cookie '${cookie}=%[${ASSIGNED}]' if ${IS_ASSIGNED} { req.fhdr_cnt(cookie) eq 0 }`,
+    `http-response add-header Cache-Control private if ${given}`,
+    `http-response add-header Set-Cookie '${cookie}=%[${ASSIGNED}]; ${ATTRIBUTES}%[var(txn.secure)]' if ${given}`,
+    // The session after a logout must not get the same value again.
+    `http-response add-header Set-Cookie '${cookie}${RESERVED}=; Max-Age=0; ${ATTRIBUTES}%[var(txn.secure)]' if { var(txn.reserved) -m found }`,
+  ];
+}
+
+/**
+ * For every other service, since any of them may serve the page. Nothing is added to a page's files, which arrive in
+ * parallel, or to a response that a shared cache may reuse, which would give many browsers one session.
+ */
+export function reserveLines(cookies: readonly string[]): string[] {
+  if (cookies.length === 0) return [];
+  const variable = (at: number): string => `txn.reserves_${at}`;
+  return [
+    'acl is_page req.fhdr(sec-fetch-dest) -m str document iframe',
+    'acl is_page req.fhdr_cnt(sec-fetch-dest) eq 0',
+    ...cookies.flatMap((cookie, at) => {
+      const reserves = `{ var(${variable(at)}) -m found }`;
+      // The worker that has taken over after a reload may have answered this request.
+      const isReserved = `{ res.cook(${cookie}${RESERVED}) -m found }`;
+      return [
+        `http-request set-var(${variable(at)}) uuid() if !${hasValue(cookie)} { method GET } is_page !${hasReservation(cookie)}`,
+        ...secureLines(reserves),
+        ...[...NO_RESERVATION, isReserved].map(
+          (why) => `http-response unset-var(${variable(at)}) if ${reserves} ${why}`,
+        ),
+        `http-response add-header Cache-Control private if ${reserves}`,
+        `http-response add-header Set-Cookie '${cookie}${RESERVED}=%[var(${variable(at)})]; ${ATTRIBUTES}%[var(txn.secure)]' if ${reserves}`,
+      ];
+    }),
+  ];
+}
+
+/** Each is a condition for a response that is a file, or that a shared cache may reuse. */
+const NO_RESERVATION = [
+  "{ res.fhdr(content-type) -m reg -i '^(image|font|audio|video)/|css|javascript' }",
+  "{ res.hdr(cache-control) -m reg -i '^(s-maxage|max-age)=0*[1-9]' } !{ res.hdr(cache-control) -m beg -i private no-store }",
+  '{ res.fhdr(expires) -m found } !{ res.fhdr(cache-control) -m found }',
+  '{ res.fhdr(surrogate-control) -m found }',
+  '{ res.fhdr(cdn-cache-control) -m found }',
+];
+
+/** Python writes an empty value as `""`. */
+function hasValue(cookie: string): string {
+  return `{ req.fhdr(cookie) -m reg '(^|;) *${plain(cookie)} *= *([^; "]|"[^"]|"$|"" *[^; ])' }`;
+}
+
+function hasReservation(cookie: string): string {
+  return `{ req.fhdr(cookie) -m reg '(^|;) *${plain(cookie + RESERVED)}=${UUID} *(;|$)' }`;
+}
+
+function secureLines(condition: string): string[] {
+  return ['{ ssl_fc }', '{ req.hdr(x-forwarded-proto) -i https }'].map(
+    (isTls) => `http-request set-var(txn.secure) str('; Secure') if ${condition} ${isTls}`,
+  );
+}
