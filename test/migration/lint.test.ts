@@ -8,6 +8,8 @@ import { observeBaseline, type Baseline } from '../../src/migration/lint/baselin
 import type { Finding } from '../../src/migration/lint/finding.ts';
 import { openConnections, type LintPlace } from '../../src/migration/lint/lint-place.ts';
 import { lintSteps } from '../../src/migration/lint/lint-steps.ts';
+import { lockRule } from '../../src/migration/lint/lock-finding.ts';
+import { tryStatement } from '../../src/migration/lint/lock-trial.ts';
 import type { Parameter, RecordedStatement } from '../../src/migration/lint/recording.ts';
 import { standaloneSettings } from '../../src/migration/lint/standalone-settings.ts';
 import type { Step } from '../../src/migration/shadow/rehearsal.ts';
@@ -120,4 +122,47 @@ test('every breaking change of the corpus is found with all that notice it, and 
   assert.deepEqual(missed, []);
   assert.deepEqual(queries, []);
   assert.deepEqual(alarms, []);
+});
+
+const RANGE =
+  'PARTITION BY RANGE (id) (PARTITION p0 VALUES LESS THAN (10), PARTITION p1 VALUES LESS THAN (20))';
+/** The rules agree with how long a concurrent writer waited on a table of 80,000 rows. `more` ends the CREATE TABLE. */
+const LOCKS: readonly (readonly [sql: string, rule: string | undefined, more?: string])[] = [
+  ['DROP INDEX by_a ON t', undefined],
+  [
+    'SET STATEMENT lock_wait_timeout = 5 FOR DROP INDEX IF EXISTS `by_a` ON locks.t WAIT 5 -- unused',
+    undefined,
+  ],
+  ['DROP INDEX `PRIMARY` ON t', 'copies-table'],
+  ['DROP INDEX nothing ON t', 'fails'],
+  ['CREATE INDEX i ON t (c) LOCK=NONE', undefined],
+  ['CREATE INDEX i ON t (c) LOCK DEFAULT', undefined],
+  ['CREATE INDEX i ON t (c) ALGORITHM=INPLACE LOCK=SHARED', 'blocks-writes'],
+  ['ALTER TABLE t LOCK = EXCLUSIVE, ADD INDEX (c)', 'blocks-writes'],
+  ['ALTER TABLE t DROP INDEX by_a, LOCK=SHARED', undefined],
+  ["ALTER TABLE t ADD INDEX (c) COMMENT 'LOCK=SHARED'", undefined],
+  ['ALTER TABLE t ADD x INT, LOCK=EXCLUSIVE', undefined],
+  ['ALTER TABLE t FORCE, LOCK=SHARED', 'copies-table'],
+  ['ALTER TABLE t ADD INDEX (c), ALGORITHM=INSTANT', 'fails'],
+  ['ALTER TABLE t ADD FULLTEXT (c), LOCK=NONE', 'fails'],
+  ['OPTIMIZE TABLE t', 'rebuilds-table'],
+  ['OPTIMIZE TABLE t', 'copies-table', '; CREATE FULLTEXT INDEX f ON t (c)'],
+  ['ALTER TABLE t ADD PARTITION (PARTITION p2 VALUES LESS THAN (30))', undefined, RANGE],
+  ['ALTER TABLE t DROP PARTITION p0', undefined, RANGE],
+  ['ALTER TABLE t TRUNCATE PARTITION p0, p1', undefined, RANGE],
+  ['ALTER TABLE t REMOVE PARTITIONING', 'copies-table', RANGE],
+  [`ALTER TABLE t ${RANGE}`, 'copies-table'],
+  ['ALTER TABLE t ADD PARTITION PARTITIONS 1', 'copies-table', 'PARTITION BY HASH (id) PARTITIONS 2'],
+];
+
+test('a statement is said to block writes exactly if it does, however it is written', async () => {
+  await place.application.query('CREATE DATABASE locks; USE locks');
+  await place.migrator.query('USE locks');
+  for (const [sql, rule, more = ''] of LOCKS) {
+    await place.application.query(
+      `CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, a INT, c VARCHAR(9), KEY by_a (a)) ${more}`,
+    );
+    const trial = await tryStatement(place.migrator, sql);
+    assert.equal(trial.error ? 'fails' : lockRule(trial, false), rule, sql);
+  }
 });

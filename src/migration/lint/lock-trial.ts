@@ -1,15 +1,24 @@
 /**
  * Runs a statement of a migration on the shadow in the way that holds up the application least, and says
- * which way that was. Nobody reads the SQL for it: the server is asked for the cheapest way first, by
+ * which way that was. The server is asked for the cheapest way first, by
  * `alter_algorithm` and by LOCK=NONE behind the statement, and refuses what it can't do before it does
- * anything.
+ * anything. `alter-options.ts` has the statements for which that tells nothing.
  */
 
 import type { Connection } from 'mysql2/promise';
 import { refusalNumber } from '../../database/server-error.ts';
-import { leadingWords } from '../allowed-statement.ts';
-import { altersTable, bareStatement, optimisesTable } from '../altered-table.ts';
+import { alteredTable, altersTable, optimisesTable } from '../altered-table.ts';
 import { reasonOf } from '../connect.ts';
+import { quoted } from '../own-tables.ts';
+import {
+  asAlterTable,
+  asksForLock,
+  onlyDrops,
+  ownOption,
+  partitionWork,
+  replaceOption,
+  withoutLock,
+} from './alter-options.ts';
 import { readTableNumbers, writtenAnew, type Followed, type TableNumbers } from './table-numbers.ts';
 
 /** `copy`: the table is written anew, row by row. `rebuild`: as copy, inside the engine. `nocopy`: only an index is made or less. */
@@ -30,16 +39,23 @@ export interface Trial extends Way {
   readonly tables: Followed;
 }
 
+/** The cheapest first. */
 const ways = [
-  ['INSTANT', ', LOCK=NONE', 'instant'],
+  { way: 'INSTANT', isOnline: true, algorithm: 'instant' },
   // Behind partitions stands no LOCK.
-  ['INSTANT', '', 'instant'],
-  ['NOCOPY', ', LOCK=NONE', 'nocopy'],
-  ['NOCOPY', '', 'nocopy'],
-  ['INPLACE', ', LOCK=NONE', 'rebuild'],
-  ['INPLACE', '', 'rebuild'],
-  ['COPY', ', LOCK=NONE', 'copy'],
+  { way: 'INSTANT', isOnline: false, algorithm: 'instant' },
+  { way: 'NOCOPY', isOnline: true, algorithm: 'nocopy' },
+  { way: 'NOCOPY', isOnline: false, algorithm: 'nocopy' },
+  { way: 'INPLACE', isOnline: true, algorithm: 'rebuild' },
+  { way: 'INPLACE', isOnline: false, algorithm: 'rebuild' },
+  { way: 'COPY', isOnline: true, algorithm: 'copy' },
 ] as const;
+
+const partitionWays = {
+  none: { algorithm: 'nocopy', blocksWrites: false },
+  reads: { algorithm: 'nocopy', blocksWrites: true },
+  copies: { algorithm: 'copy', blocksWrites: true },
+} as const;
 
 const algorithmNotSupported = 1845;
 const lockNotSupported = 1846;
@@ -62,26 +78,47 @@ async function tryWays(connection: Connection, sql: string, before: TableNumbers
     return { ...way(anew.length > 0), anew, after };
   };
   if (!altersTable(sql)) {
+    const blocksWrites = optimisesTable(sql) && (await rebuildBlocks(connection, sql));
     const failed = await failure(connection, sql);
-    // The engine rebuilds it while the application goes on.
     return found((isAnew) => ({
       ...(isAnew && optimisesTable(sql) ? { algorithm: 'rebuild' } : {}),
-      blocksWrites: false,
+      blocksWrites,
       ...failed,
     }));
   }
-  for (const [way, lock, algorithm] of ways) {
-    const refused = await attempt(connection, { way, sql: `${sql}\n${lockText(sql, lock)}` });
-    if (refused === undefined) return found((isAnew) => judge(isAnew, { algorithm, lock }));
+  const work = partitionWork(sql);
+  const alter = asAlterTable(sql);
+  for (const tried of work === undefined ? waysFor(sql) : []) {
+    const { way, isOnline } = tried;
+    const text = replaceOption(isOnline ? withoutLock(alter) : alter, 'ALGORITHM', way);
+    const refused = await attempt(connection, { way, sql: text });
+    if (refused === undefined) return found((isAnew) => withOwnLock(alter, judge(isAnew, tried)));
     if (![algorithmNotSupported, lockNotSupported, syntaxError].includes(refused)) break;
   }
   const failed = await failure(connection, sql);
-  return found(() => ({ algorithm: 'copy', blocksWrites: true, ...failed }));
+  return found(() => ({ ...partitionWays[work ?? 'copies'], ...failed }));
 }
 
-/** CREATE INDEX has its options without commas. */
-function lockText(sql: string, lock: string): string {
-  return leadingWords(bareStatement(sql), 1)[0] === 'ALTER' ? lock : lock.replace(', ', '');
+/** A statement's own algorithm is the most that the server may do, except that COPY is always obeyed. */
+function waysFor(sql: string): readonly (typeof ways)[number][] {
+  const own = ownOption(sql, 'ALGORITHM');
+  if (own === 'COPY') return ways.filter(({ way }) => way === own);
+  const last = ways.findLastIndex(({ way }) => way === own);
+  return last === -1 ? ways : ways.slice(0, last + 1);
+}
+
+/** A statement that asks for a lock gets it, also where the server could do without. */
+function withOwnLock(sql: string, way: Way): Way {
+  const isBrief = way.algorithm === 'instant' || (way.algorithm === 'nocopy' && onlyDrops(sql));
+  if (isBrief) return { ...way, blocksWrites: false };
+  return asksForLock(sql) ? { ...way, blocksWrites: true } : way;
+}
+
+/** OPTIMIZE TABLE takes no LOCK. It blocks writes where a rebuild does, as with a FULLTEXT index. */
+async function rebuildBlocks(connection: Connection, optimise: string): Promise<boolean> {
+  const sql = `ALTER TABLE ${quoted(alteredTable(optimise) ?? '')} FORCE, LOCK=NONE`;
+  const refused = await attempt(connection, { way: 'INPLACE', sql });
+  return refused === algorithmNotSupported || refused === lockNotSupported;
 }
 
 /** @returns the number of the server's refusal */
@@ -109,11 +146,9 @@ async function failure(connection: Connection, sql: string): Promise<Pick<Way, '
   }
 }
 
-/** A statement may ask for an algorithm itself: then a table of another number tells that it has been written anew. */
-function judge(isAnew: boolean, { algorithm, lock }: { algorithm: Algorithm; lock: string }): Way {
+/** The server may ignore the setting: then a table of another number tells that it has been rebuilt. */
+function judge(isAnew: boolean, { algorithm, isOnline }: { algorithm: Algorithm; isOnline: boolean }): Way {
   if (isAnew && (algorithm === 'instant' || algorithm === 'nocopy'))
-    return lock === ''
-      ? { algorithm: 'copy', blocksWrites: true }
-      : { algorithm: 'rebuild', blocksWrites: false };
-  return { algorithm, blocksWrites: lock === '' && algorithm !== 'instant' };
+    return { algorithm: isOnline ? 'rebuild' : 'copy', blocksWrites: !isOnline };
+  return { algorithm, blocksWrites: !isOnline && algorithm !== 'instant' };
 }

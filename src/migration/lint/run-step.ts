@@ -6,6 +6,7 @@ import { describeLocked, lockedRows } from '../locked-rows.ts';
 import { schemaDifference, type SchemaChange } from '../schema-difference.ts';
 import type { Step } from '../shadow/rehearsal.ts';
 import { smallBytes, type TableSizes } from '../table-sizes.ts';
+import { asksForLock } from './alter-options.ts';
 import { findCostly } from './costly-parts.ts';
 import type { Found } from './finding.ts';
 import type { LintPlace } from './lint-place.ts';
@@ -66,6 +67,10 @@ async function lockCost(
   const altered = [...trial.anew, ...changedTables(changed)];
   const found = lockFinding(trial, { altered, stopsCluster, ...(sizes ? { sizes } : {}) });
   if (!found) return [];
+  if (!stopsCluster && asksForLock(sql))
+    return [
+      { ...found, rewrite: 'leave out its LOCK clause, so that the server takes the weakest lock it can' },
+    ];
   const costly = await findCostly(place, {
     sql,
     definition: before.get(`table ${alteredTable(sql)}`),

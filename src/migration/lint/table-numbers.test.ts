@@ -32,3 +32,12 @@ test('a table is known by its name in SQL, whatever the engine writes', () => {
   assert.equal(tableNameOf('odd@0020name'), 'odd name');
   assert.deepEqual(writtenAnew(new Map([['big#P#p0', '1']]), new Map([['big#P#p0', '2']])), ['big']);
 });
+
+test('a table keeps its size when it is partitioned', () => {
+  const sizes = new Map([['t', { rows: 9, bytes: 900 }]]);
+  const after = new Map([
+    ['t#P#p0', '2'],
+    ['t#P#p1', '3'],
+  ]);
+  assert.deepEqual(followSizes(sizes, { before: new Map([['t', '1']]), after, keepsRows: true }), sizes);
+});

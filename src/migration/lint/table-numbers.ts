@@ -39,10 +39,12 @@ export function followSizes(sizes: TableSizes, { before, after, keepsRows }: Fol
   const numbers = new Map([...before].map(([name, number]) => [number, name]));
   const gone = [...before.keys()].filter((name) => !after.has(name));
   const come = [...after].filter(([name, number]) => !before.has(name) && !numbers.has(number));
+  const known = new Set([...before.keys()].map(tableNameOf));
   const formerName = (name: string, number: string): string | undefined => {
     const same = numbers.get(number);
     if (same !== undefined || !keepsRows) return same;
-    if (before.has(name)) return name;
+    // Partitions may have come or gone.
+    if (known.has(tableNameOf(name))) return name;
     // Renamed and written anew by one statement.
     return come.length === 1 && gone.length === 1 ? gone[0] : undefined;
   };
@@ -53,7 +55,6 @@ export function followSizes(sizes: TableSizes, { before, after, keepsRows }: Fol
     if (size) followed.set(tableNameOf(name), size);
   }
   // Of other engines.
-  const known = new Set([...before.keys()].map(tableNameOf));
   for (const [name, size] of sizes) if (!known.has(name) && !followed.has(name)) followed.set(name, size);
   return followed;
 }
