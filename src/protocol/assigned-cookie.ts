@@ -10,13 +10,19 @@
 const ASSIGNED = 'var(txn.assigned)';
 const IS_ASSIGNED = `{ ${ASSIGNED} -m found }`;
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
-/** At the end of the name, so that a prefix such as `__Host-` protects both cookies. */
-const RESERVED = '.holdfast-next';
 const UUID = '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}';
 
 /** Whether a cookie of this name only reserves a value, and names no session. */
 export function isReservation(cookie: string): boolean {
-  return cookie.endsWith(RESERVED);
+  return /^(?:__\w+-)?holdfast\..+\.next$/.test(cookie);
+}
+
+/**
+ * The name neither begins nor ends like the cookie's, which careless readers look for. A prefix such as `__Host-` stays in
+ * front, so that it protects both.
+ */
+function reservationOf(cookie: string): string {
+  return `${cookie.replace(/^(?:__(?:Host|Secure)-)?/i, '$&holdfast.')}.next`;
 }
 
 /** A pattern for the name, which has only letters, digits, `-`, `_` and `.`. */
@@ -30,7 +36,7 @@ export function plain(name: string): string {
  */
 export function assignLines(cookie: string): string[] {
   const withoutEmpty = String.raw`req.fhdr(cookie),regsub("(^|;)( *${plain(cookie)} *= *(\"\" *)?(;|$))+",";",g)`;
-  const reserved = String.raw`req.fhdr(cookie),regsub("^(.*;)? *${plain(cookie + RESERVED)}=(${UUID}) *(;.*)?$","\2")`;
+  const reserved = String.raw`req.fhdr(cookie),regsub("^(.*;)? *${plain(reservationOf(cookie))}=(${UUID}) *(;.*)?$","\2")`;
   const given = `${IS_ASSIGNED} !{ res.cook(${cookie}) -m found }`;
   return [
     `http-request set-var(txn.assigned) uuid() if { req.fhdr_cnt(cookie) le 1 } !${hasValue(cookie)}`,
@@ -42,7 +48,7 @@ export function assignLines(cookie: string): string[] {
     `http-response add-header Cache-Control private if ${given}`,
     `http-response add-header Set-Cookie '${cookie}=%[${ASSIGNED}]; ${ATTRIBUTES}%[var(txn.secure)]' if ${given}`,
     // The session after a logout must not get the same value again.
-    `http-response add-header Set-Cookie '${cookie}${RESERVED}=; Max-Age=0; ${ATTRIBUTES}%[var(txn.secure)]' if { var(txn.reserved) -m found }`,
+    `http-response add-header Set-Cookie '${reservationOf(cookie)}=; Max-Age=0; ${ATTRIBUTES}%[var(txn.secure)]' if { var(txn.reserved) -m found }`,
   ];
 }
 
@@ -59,7 +65,7 @@ export function reserveLines(cookies: readonly string[]): string[] {
     ...cookies.flatMap((cookie, at) => {
       const reserves = `{ var(${variable(at)}) -m found }`;
       // The worker that has taken over after a reload may have answered this request.
-      const isReserved = `{ res.cook(${cookie}${RESERVED}) -m found }`;
+      const isReserved = `{ res.cook(${reservationOf(cookie)}) -m found }`;
       return [
         `http-request set-var(${variable(at)}) uuid() if !${hasValue(cookie)} { method GET } is_page !${hasReservation(cookie)}`,
         ...secureLines(reserves),
@@ -67,7 +73,7 @@ export function reserveLines(cookies: readonly string[]): string[] {
           (why) => `http-response unset-var(${variable(at)}) if ${reserves} ${why}`,
         ),
         `http-response add-header Cache-Control private if ${reserves}`,
-        `http-response add-header Set-Cookie '${cookie}${RESERVED}=%[var(${variable(at)})]; ${ATTRIBUTES}%[var(txn.secure)]' if ${reserves}`,
+        `http-response add-header Set-Cookie '${reservationOf(cookie)}=%[var(${variable(at)})]; ${ATTRIBUTES}%[var(txn.secure)]' if ${reserves}`,
       ];
     }),
   ];
@@ -88,7 +94,7 @@ function hasValue(cookie: string): string {
 }
 
 function hasReservation(cookie: string): string {
-  return `{ req.fhdr(cookie) -m reg '(^|;) *${plain(cookie + RESERVED)}=${UUID} *(;|$)' }`;
+  return `{ req.fhdr(cookie) -m reg '(^|;) *${plain(reservationOf(cookie))}=${UUID} *(;|$)' }`;
 }
 
 function secureLines(condition: string): string[] {

@@ -51,7 +51,7 @@ test("the parallel first requests of a page are one user, and the next browser's
   for (const _ of ['one browser', 'another']) {
     const page = await ask(port, { path: '/page', headers: { 'sec-fetch-dest': 'document' } });
     const [reserved = '', ...others] = cookiesOf(page);
-    assert.match(reserved, /^sid\.holdfast-next=[0-9a-f-]{36}; Path=\/; HttpOnly; SameSite=Lax$/);
+    assert.match(reserved, /^holdfast\.sid\.next=[0-9a-f-]{36}; Path=\/; HttpOnly; SameSite=Lax$/);
     assert.deepEqual([others, page.headers['cache-control']], [[], 'private']);
     const headers = { cookie: `a=b; ${pairOf(reserved)}` };
     for (const answer of await Promise.all([1, 2, 3].map(() => ask(port, { path: '/live', headers })))) {
@@ -60,7 +60,7 @@ test("the parallel first requests of a page are one user, and the next browser's
         answer.body.endsWith(`; ${pairOf(given)}`),
         'the service sees the cookie that the browser gets',
       );
-      assert.match(removed, /^sid\.holdfast-next=; Max-Age=0; Path=\//);
+      assert.match(removed, /^holdfast\.sid\.next=; Max-Age=0; Path=\//);
       users.add(pairOf(given));
     }
   }
@@ -72,7 +72,7 @@ test('a reservation replaces no session, and is believed only in the form that t
   const cookie = `${reserved}; sid=ann`;
   const known = await ask(port, { path: '/live', headers: { cookie } });
   assert.deepEqual([known.body, cookiesOf(known)], [cookie, []]);
-  const odd = await ask(port, { path: '/live', headers: { cookie: 'sid.holdfast-next=ann' } });
+  const odd = await ask(port, { path: '/live', headers: { cookie: 'holdfast.sid.next=ann' } });
   assert.match(cookiesOf(odd).join('\n'), /^sid=[0-9a-f-]{36}; [^\n]*$/);
 });
 
@@ -100,7 +100,7 @@ test('a 400 names its cause', async () => {
   for (const [path, headers, cause] of [
     ['/header', {}, /header is missing/],
     ['/header', { 'x-user': '' }, /header is empty/],
-    ['/header', { 'x-user': ['a', 'b'] }, /header is there more than once/],
+    ['/header', { 'x-user': ['a', 'b'] as string[] }, /header is there more than once/],
     ['/cookie', {}, /cookie is missing or empty/],
     ['/cookie', { cookie: 'own=""' }, /cookie is missing or empty/],
     ['/live', { cookie: 'sid=a; sid=b' }, /cookie is there more than once.*Path or Domain/],
