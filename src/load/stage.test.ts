@@ -59,6 +59,12 @@ test('for a target of a few ms it stays awake, and is not a ms late', async () =
   assert.ok(percentile(merged([part.delays]), 100) <= 2 * TURN);
 });
 
+test('a stage measures one request, however few the users are', async () => {
+  const { part } = await played({ rate: 0.1, within: 200 });
+  assert.deepEqual([part.due, part.right], [1, 1]);
+  assert.equal((await played({ rate: 0, within: 200 })).sent, 0);
+});
+
 test('requests become due while no answer comes', async () => {
   assert.equal((await played({ rate: 95, within: 200, isAnswered: false })).sent, 9);
 });

@@ -67,7 +67,10 @@ export class Stage {
     const counted = start + settle;
     const end = counted + measure;
     const most = LEAST_BACKLOG + (rate * within * BACKLOG) / 1000;
-    let next = start + this.#gap();
+    // A few users may send nothing in so short a time, and the stage would show nothing. So one request always counts.
+    const latest = rate > 0 ? counted + measure / 2 : Infinity;
+    const after = (last: number): number => Math.min(last + this.#gap(), this.#due === 0 ? latest : Infinity);
+    let next = after(start);
     let usage = usageSince();
     let isCounting = false;
     const mayGoOn = (): boolean => !this.#isStopped && this.#underWay.size <= most;
@@ -76,7 +79,7 @@ export class Stage {
         usage = usageSince();
         isCounting = true;
       }
-      for (; next <= now && next < end; next += this.#gap()) this.#fire(next, next >= counted);
+      for (; next <= now && next < end; next = after(next)) this.#fire(next, next >= counted);
       await clock.sleep(pause(Math.min(next, end) - clock.now(), within));
     }
     const ended = clock.now();
