@@ -6,6 +6,8 @@ export interface Answer {
   readonly cookies: readonly string[];
   /** Empty unless it was wanted. */
   readonly body: string;
+  /** The status line and headers as they came; only if the body was wanted. */
+  readonly headers?: string;
   /** Seconds after which to ask again, of an answer that says so. */
   readonly retryAfter?: number;
   /** Whether the connection can be used for the next request. */
@@ -16,6 +18,15 @@ export interface Expected {
   /** The answer to HEAD has no body, whatever its headers say. */
   readonly isHead: boolean;
   readonly wantsBody: boolean;
+  /** An event stream that answers a GET never ends, so it counts as answered with its headers. */
+  readonly isGet?: boolean;
+}
+
+/** How long an answer may take at all; ms. */
+export const ANSWER_TIMEOUT = 10_000;
+
+export function isEventStream(contentType: string): boolean {
+  return /^text\/event-stream\b/i.test(contentType);
 }
 
 type Phase = 'head' | 'counted' | 'chunk-size' | 'chunk' | 'chunk-end' | 'trailer' | 'rest' | 'done';
@@ -23,6 +34,7 @@ type Phase = 'head' | 'counted' | 'chunk-size' | 'chunk' | 'chunk-end' | 'traile
 const NOTHING: Buffer = Buffer.alloc(0);
 const MOST_HEAD_BYTES = 1_000_000;
 const UNAVAILABLE = 503;
+const EVENT_STREAM = /\r\ncontent-type: *text\/event-stream\b/i;
 
 export class AnswerReader {
   readonly #expected: Expected;
@@ -94,12 +106,13 @@ export class AnswerReader {
   }
 
   #beginBody(status: number, text: string): Phase {
-    const phase = this.#bodyPhase(status, text);
-    const mayGoOn = phase !== 'rest' && !/close/i.test(headerOf(text, 'connection') ?? '');
+    const isEndless = this.#expected.isGet === true && EVENT_STREAM.test(text);
+    const phase = isEndless ? 'done' : this.#bodyPhase(status, text);
+    const mayGoOn = !isEndless && phase !== 'rest' && !/close/i.test(headerOf(text, 'connection') ?? '');
     const cookies = [...text.matchAll(/\r\nset-cookie: *([^\r]*)/gi)].map(([, value = '']) => value);
-    const retryAfter =
-      status === UNAVAILABLE ? /^\d+$/.exec(headerOf(text, 'retry-after') ?? '')?.[0] : undefined;
+    const retryAfter = status === UNAVAILABLE ? retryAfterOf(text) : undefined;
     this.#head = { status, cookies, mayGoOn, ...(retryAfter && { retryAfter: Number(retryAfter) }) };
+    if (this.#expected.wantsBody) this.#head = { ...this.#head, headers: text };
     return phase;
   }
 
@@ -143,6 +156,11 @@ export class AnswerReader {
   }
 }
 
-function headerOf(head: string, name: string): string | undefined {
+function retryAfterOf(head: string): string | undefined {
+  return /^\d+$/.exec(headerOf(head, 'retry-after') ?? '')?.[0];
+}
+
+/** @param name has only letters, digits, `-` and `_` */
+export function headerOf(head: string, name: string): string | undefined {
   return new RegExp(`\\r\\n${name}: *([^\\r]*)`, 'i').exec(head)?.[1];
 }

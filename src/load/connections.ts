@@ -2,7 +2,7 @@
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { socketHost } from '../app/host-and-port.ts';
-import { AnswerReader, type Answer, type Expected } from './answer-reader.ts';
+import { ANSWER_TIMEOUT, AnswerReader, type Answer, type Expected } from './answer-reader.ts';
 
 export interface Message extends Expected {
   /** The whole request. */
@@ -27,8 +27,6 @@ interface Exchange {
   isBegun: boolean;
 }
 
-/** How long an answer may take at all; ms. */
-export const ANSWER_TIMEOUT = 10_000;
 const LOOK_INTERVAL = 500;
 
 export class Connections {
@@ -101,7 +99,7 @@ export class Connections {
     const exchange = this.#busy.get(socket);
     this.#busy.delete(socket);
     if (answer.mayGoOn) this.#idle.push(socket);
-    else socket.end();
+    else socket.destroy();
     exchange?.done(answer);
   }
 
@@ -121,9 +119,10 @@ export class Connections {
 
   #endLate(): void {
     const latest = performance.now() - ANSWER_TIMEOUT;
-    for (const [socket, { since }] of this.#busy)
+    for (const [socket, { since, isBegun }] of this.#busy)
       if (since < latest) {
-        socket.destroy(new AnswerLate(`no answer within ${ANSWER_TIMEOUT / 1000} s`));
+        const what = isBegun ? 'the response began, like a stream, but did not end' : 'no answer';
+        socket.destroy(new AnswerLate(`${what} within ${ANSWER_TIMEOUT / 1000} s`));
       }
   }
 }

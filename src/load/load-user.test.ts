@@ -34,9 +34,12 @@ test('a user remembers her token and her cookies', () => {
     user.message(start, 'shop', chance).bytes,
     'POST /login HTTP/1.1\r\nhost: shop\r\nx-user: load-7@example.org\r\n\r\n',
   );
-  assert.equal(user.remember(start, answer('{"user":{}}')), false, 'the answer has no token');
+  assert.equal(
+    user.remember(start, answer('{"user":{}}')),
+    'JSON value, form field or meta tag "user.token"',
+  );
   const cookies = ['seen=1; Path=/; HttpOnly', 'old=2', 'old=; Max-Age=0'];
-  assert.equal(user.remember(start, answer('{"user":{"token":"T"}}', cookies)), true);
+  assert.equal(user.remember(start, answer('{"user":{"token":"T"}}', cookies)), undefined);
   assert.equal(user.losesCookie(answer('', ['seen=1', 'new=1', 'old=; Max-Age=0'])), false);
   assert.equal(user.losesCookie(answer('', ['seen=2'])), true, 'another session');
   assert.equal(user.losesCookie(answer('', ['seen=; Max-Age=0'])), true, 'none any more');
@@ -60,6 +63,13 @@ test('a Host of the scenario or of a step replaces the address', () => {
     named.steps.map((step) => new LoadUser(1, named).message(step, '127.0.0.1:80', chance).bytes),
     ['GET / HTTP/1.1\r\nhost: shop.test\r\n\r\n', 'GET / HTTP/1.1\r\nhost: api.test\r\n\r\n'],
   );
+});
+
+test("the router's reservation is no session, so to lose it is no loss", () => {
+  const user = new LoadUser(1, scenario);
+  const [look = assert.fail()] = scenario.steps;
+  user.remember(look, answer('', ['holdfast.sid.next=1']));
+  assert.equal(user.losesCookie(answer('', ['sid=1', 'holdfast.sid.next=; Max-Age=0'])), false);
 });
 
 test('a cookie that expired long ago is forgotten', () => {

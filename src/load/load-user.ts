@@ -1,5 +1,6 @@
 /** One user of the load: what she knows, and her requests as they are sent. Pure but for what she remembers. */
 import {
+  cookieAt,
   filled,
   inBody,
   inHeader,
@@ -9,9 +10,11 @@ import {
   type Template,
 } from './scenario/template.ts';
 import { placesOf, type Headers, type Scenario, type UserRequest } from './scenario/scenario.ts';
+import { isReservation } from '../protocol/assigned-cookie.ts';
 import type { Answer } from './answer-reader.ts';
 import type { Message } from './connections.ts';
 import { parseCookie } from './cookie.ts';
+import { cookieText, keptValue, sourceName } from './kept-value.ts';
 
 /** What chance decides for one request. */
 export interface Chance {
@@ -30,10 +33,13 @@ export class LoadUser {
   /** From 1. */
   readonly number: number;
   readonly #scenario: Scenario;
+  readonly #protocol: string;
   readonly #kept = new Map<string, string>();
   readonly #cookies = new Map<string, string>();
 
-  constructor(number: number, scenario: Scenario) {
+  /** @param protocol of the application's URL */
+  constructor(number: number, scenario: Scenario, protocol = 'http:') {
+    this.#protocol = protocol;
     this.number = number;
     this.#scenario = scenario;
   }
@@ -49,6 +55,8 @@ export class LoadUser {
     const { method, keep } = request;
     const lookup = this.#lookup(chance);
     const headers = this.#headers(request.headers, host, lookup);
+    if (request.needsReferer === true && !headers.has('referer'))
+      headers.set('referer', `${this.#protocol}//${headers.get('host') ?? host}/`);
     const body =
       request.body && known(filled(request.body, lookup, inBody(headers.get('content-type') ?? '')));
     if (body !== undefined) headers.set('content-length', String(Buffer.byteLength(body)));
@@ -57,33 +65,27 @@ export class LoadUser {
     return {
       bytes: `${method} ${path} HTTP/1.1\r\n${lines}\r\n${body ?? ''}`,
       isHead: method === 'HEAD',
+      isGet: method === 'GET',
       wantsBody: Object.keys(keep).length > 0,
     };
   }
 
-  /** Remembers cookies, and what the request says. @returns false when that is not in the answer */
-  remember({ keep }: UserRequest, { cookies, body }: Answer): boolean {
-    for (const cookie of cookies) this.#rememberCookie(cookie);
-    const wanted = Object.entries(keep);
-    if (wanted.length === 0) return true;
-    const answer = parsed(body);
-    for (const [name, keys] of wanted) {
-      const value = keys.reduce<unknown>(
-        (at, key) => (at as Record<string, unknown> | undefined)?.[key],
-        answer,
-      );
-      if (typeof value !== 'string' && typeof value !== 'number') return false;
-      // JSON may hold half a surrogate pair, which no URL can.
-      this.#kept.set(name, String(value).toWellFormed());
+  /** Remembers cookies, and what the request keeps. @returns what the response lacks of that */
+  remember({ keep }: UserRequest, answer: Answer): string | undefined {
+    for (const cookie of answer.cookies) this.#rememberCookie(cookie);
+    for (const [name, source] of Object.entries(keep)) {
+      const value = keptValue(source, answer, this.#cookies);
+      if (value === undefined) return sourceName(source);
+      this.#kept.set(name, value);
     }
-    return true;
+    return undefined;
   }
 
   /** Whether the answer takes a cookie that she has away, or gives it another value. */
   losesCookie({ cookies }: Answer): boolean {
     return cookies.some((cookie) => {
       const { name, value } = parseCookie(cookie);
-      return this.#cookies.has(name) && this.#cookies.get(name) !== value;
+      return !isReservation(name) && this.#cookies.has(name) && this.#cookies.get(name) !== value;
     });
   }
 
@@ -102,7 +104,10 @@ export class LoadUser {
 
   #lookup({ random, unique, other }: Chance): Lookup {
     const { choices } = this.#scenario.users;
-    return ({ name, ofOther }: Place) => {
+    return (place: Place) => {
+      const { name, ofOther } = place;
+      const cookie = cookieAt(place);
+      if (cookie !== undefined) return cookieText(this.#cookies.get(cookie));
       if (ofOther) return aboutUser(name, other, this.#scenario);
       if (name === 'unique') return unique;
       const texts = choices[name];
@@ -128,12 +133,4 @@ function aboutUser(name: string, number: number, { users }: Scenario): string | 
 function known(text: string | undefined): string {
   if (text === undefined) throw new Error('the request needs what no answer has told the user');
   return text;
-}
-
-function parsed(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
-  }
 }

@@ -35,6 +35,7 @@ interface Told {
 export class UserGroup {
   readonly #part: LoadPart;
   readonly #host: string;
+  readonly #protocol: string;
   readonly #connections: Connections;
   readonly #users: LoadUser[] = [];
   /** Those for whom nothing of `start` has worked: they have nothing to end. */
@@ -49,6 +50,7 @@ export class UserGroup {
   constructor(part: LoadPart) {
     this.#part = part;
     this.#host = new URL(part.url).host;
+    this.#protocol = new URL(part.url).protocol;
     this.#connections = new Connections(part.url);
     this.#random = seededRandom(part.seed + part.part);
   }
@@ -67,7 +69,7 @@ export class UserGroup {
   async start(users: number): Promise<string[]> {
     const { part, parts, scenario } = this.#part;
     while (this.#users.length < this.shareOf(users)) {
-      const user = new LoadUser(this.#users.length * parts + part + 1, scenario);
+      const user = new LoadUser(this.#users.length * parts + part + 1, scenario, this.#protocol);
       this.#users.push(user);
       this.#unfinished.add(user);
       if (scenario.start.length > 0) this.#outside.add(user);
@@ -189,7 +191,8 @@ export class UserGroup {
     const isRight = request.status === undefined ? status < 400 : status === request.status;
     if (!isRight)
       return failed(`${status}${request.status === undefined ? '' : `, expected ${request.status}`}`);
-    return user.remember(request, outcome) ? told : failed('the answer lacks what it is to keep');
+    const lacking = user.remember(request, outcome);
+    return lacking === undefined ? told : failed(`the response (${status}) has no ${lacking} to keep`);
   }
 
   async #send(user: LoadUser, request: UserRequest, users: number): Promise<Outcome> {

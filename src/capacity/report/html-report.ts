@@ -36,6 +36,7 @@ ${near === undefined ? '' : `<h2>With ${grouped(near.stage.users)} users</h2>\n<
 ${measured.tried.map(row).join('\n')}
 </table>
 <p>The load was that of ${escaped(scenario.source)}. Latency counts from the time at which a request was due.</p>
+${scenario.note === undefined ? '' : `<pre>${escaped(scenario.note)}</pre>`}
 </html>
 `;
 }

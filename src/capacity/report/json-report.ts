@@ -18,6 +18,7 @@ export function jsonReport({ measured, scenario, subject }: ReportInput): object
     limitDetails: details,
     target: scenario.target,
     scenario: scenario.source,
+    recording: scenario.recording ?? null,
     tried: tried.map(trialReport),
   };
 }

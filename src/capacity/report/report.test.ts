@@ -1,6 +1,7 @@
 /** The answer in its three forms. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { leftOutText } from '../../load/scenario/left-out.ts';
 import type { Measured, Tried } from '../measure-capacity.ts';
 import { parseScenario } from '../../load/scenario/parse-scenario.ts';
 import { htmlReport } from './html-report.ts';
@@ -47,6 +48,14 @@ test('programs get numbers and a word for the limit', () => {
   const { users, low, high, limit, sentence } = jsonReport(report) as Record<string, unknown>;
   assert.deepEqual([users, low, high, limit, sentence], [4812, 4490, 5020, 'redo-log', SENTENCE]);
   assert.doesNotMatch(JSON.stringify(jsonReport(report)), /HISTOGRAM/);
+});
+
+test('every form of the report says what was left out of a recording', () => {
+  const recording = { total: 9, used: 2, leftOut: { cache: 7 }, hosts: ['shop.example'], otherHosts: [] };
+  const recorded = { ...report, scenario: { ...scenario, recording, note: leftOutText(recording) } };
+  for (const text of [textReport(recorded), htmlReport(recorded)])
+    assert.match(text, /Left out 7 of 9 recorded requests:\n {2}7 served from the browser's cache/);
+  assert.deepEqual((jsonReport(recorded) as Record<string, unknown>)['recording'], recording);
 });
 
 test('in the page the user’s text stays text', () => {

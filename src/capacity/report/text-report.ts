@@ -2,6 +2,7 @@
 import { printable } from '../../app/words.ts';
 import { limitWords } from '../limit/limit.ts';
 import type { Measured, Tried } from '../measure-capacity.ts';
+import { leftOutText } from '../../load/scenario/left-out.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
 import { kneePoints, type KneePoint } from './knee.ts';
 import { grouped, sentence } from './words.ts';
@@ -26,6 +27,7 @@ export function textReport({ measured, scenario, subject }: ReportInput): string
     ...kneePoints(measured.tried).map((point) => bar(point, target.within)),
     '',
     ...(near === undefined ? [] : [`with ${grouped(near.stage.users)} users:`, ...useLines(near), '']),
+    ...(scenario.recording === undefined ? [] : [leftOutText(scenario.recording), '']),
     `First: ${printable(limitWords(measured.limit).advice)}`,
   ].join('\n');
 }

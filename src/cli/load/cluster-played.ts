@@ -40,5 +40,5 @@ async function scenarioBeside(
     // The App of a cluster needs no file here.
     () => cwd,
   );
-  return findScenario(options.scenario, { folder, cwd });
+  return findScenario(options, { folder, cwd });
 }

@@ -2,15 +2,13 @@
 import type { App } from '../../app/model.ts';
 import { answeredScenario } from '../../load/answered-steps.ts';
 import { defaultScenario } from '../../load/scenario/default-scenario.ts';
-import { findScenario } from '../../load/scenario/find-scenario.ts';
+import { findScenario, type ScenarioChoice } from '../../load/scenario/find-scenario.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
 import { print } from '../output.ts';
 import { testedApplication, type TestedApplication } from './tested-application.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
-export interface ScenarioOptions extends CommonOptions {
-  /** A scenario file. */
-  readonly scenario?: string;
+export interface ScenarioOptions extends CommonOptions, ScenarioChoice {
   /** So many there are, whatever the scenario says. */
   readonly users?: number;
 }
@@ -26,7 +24,7 @@ export async function playedApplication(
   options: ScenarioOptions,
   context: VerbContext,
 ): Promise<PlayedApplication> {
-  const found = await findScenario(options.scenario, { folder, cwd: context.cwd });
+  const found = await findScenario(options, { folder, cwd: context.cwd });
   const tested = await testedApplication(app, folder, { options, context });
   const scenario = found ?? (await answeredScenario(defaultScenario(app), tested.url));
   print(context, `the load is that of ${scenario.source}`, 'stderr');

@@ -1,33 +1,87 @@
-/**
- * Requests that a server has written down, in the Common or Combined Log Format. Only those that read: others would be made again
- * without what they need, such as a body. Pure.
- */
+/** The requests of an access log. Only those that read are replayed, because a log has no bodies. Pure. */
 import { UserError } from '../../app/failure.ts';
+import { counted, listed, printable } from '../../app/words.ts';
+import { ANSWER_TIMEOUT, isEventStream } from '../answer-reader.ts';
+import { byFrequency, leftOutText, summarize, type Reason, type Verdict } from './left-out.ts';
+import { parseLogLine, type LoggedRequest } from './log-line.ts';
+import { isApiHost, isChosen, isSameHost } from './recorded-hosts.ts';
 import type { RecordedRequest, Recording } from './recorded-scenario.ts';
 
-const REQUEST = /"(GET|HEAD) (\/[^ "\uFFFD]*)(?: HTTP\/[\d.]+)?" ([23]\d\d) /;
-/** Of any request, behind its time. */
-const LINE = /\] "[A-Z]+ [^"]*" \d{3} /;
+interface Line extends Verdict {
+  readonly request?: RecordedRequest;
+}
 
-/** A scenario may quote such a line, but has steps. */
+/** A scenario may quote a line of a log, but has steps. */
 export function looksLikeLog(text: string): boolean {
-  return LINE.test(text) && !/^\s*"?steps"?\s*:/m.test(text);
+  return !/^\s*\{?\s*"?steps"?\s*:/m.test(text) && linesOf(text).some((line) => parseLogLine(line));
 }
 
-/** @param file as messages name it. @throws UserError when it holds none */
-export function readAccessLog(text: string, file: string): Recording {
-  const steps = text.split(/\r?\n/).flatMap((line): RecordedRequest[] => {
-    const [, method = '', path = ''] = REQUEST.exec(line) ?? [];
-    return method === '' ? [] : [{ method, path: sendable(path), headers: [] }];
+/**
+ * @param file as messages name it
+ * @param chosen the hosts whose requests count; without any, the most frequent host and its API
+ * @throws UserError when no request is left
+ */
+export function readAccessLog(text: string, file: string, chosen: readonly string[] = []): Recording {
+  const read = linesOf(text).map(readLine);
+  const [main = ''] = byFrequency(read.filter(({ reason }) => reason === undefined));
+  const isOwn = (host: string): boolean =>
+    chosen.length > 0 ? isChosen(host, chosen) : isSameHost(host, main) || isApiHost(host, main);
+  const lines = read.map((line): Line => {
+    const { reason, host } = line;
+    return reason === undefined && host !== undefined && !isOwn(host) ? { reason: 'otherHost', host } : line;
   });
-  if (steps.length === 0)
+  const summary = summarize(lines);
+  if (summary.total === (summary.leftOut.unreadable ?? 0))
     throw new UserError(
-      `${file} has no line with a request such as "GET / HTTP/1.1" 200, as nginx and Apache write them. Name another log, or write a scenario.`,
+      `${file} has no line with a request such as "GET / HTTP/1.1" 200. The Common and Combined Log Formats, HAProxy's ` +
+        'httplog, and the JSON logs of Caddy and Traefik can be read. Name another log, or write a scenario.',
     );
-  return { start: [], steps };
+  if (summary.used === 0)
+    throw new UserError(
+      `${file} has no request that can be replayed. Name another log, or write a scenario.\n${leftOutText(summary)}`,
+    );
+  const hosts = summary.hosts.length === 0 ? '' : `, requests to ${printable(listed(summary.hosts))}`;
+  const note = `${file}${hosts}: ${counted(summary.used, 'request')} repeated`;
+  return { start: [], steps: lines.flatMap(({ request }) => request ?? []), note, summary };
 }
 
-/** nginx and Apache write a byte that is not plain as `\xE9`; other servers write it as it came. */
+function linesOf(text: string): string[] {
+  return text.split(text.includes('\n') ? '\n' : '\r').filter((line) => line.trim() !== '');
+}
+
+function readLine(line: string): Line {
+  const logged = parseLogLine(line);
+  if (logged === undefined) return { reason: 'unreadable' };
+  const reason = reasonOf(logged);
+  return reason === undefined ? replayed(logged) : { reason };
+}
+
+function replayed(logged: LoggedRequest): Line {
+  const [, authority = logged.host, rest = ''] = /^(?:https?:\/\/([^/?]+))?(.*)$/is.exec(logged.target) ?? [];
+  const path = rest === logged.target || rest.startsWith('/') ? rest : `/${rest}`;
+  // U+FFFD stands for a byte that was lost when the file was decoded.
+  if (!path.startsWith('/') || path.includes('\uFFFD')) return { reason: 'unreadable' };
+  const host = authority?.toLowerCase().replace(/:(?:80|443)$/, '');
+  return { reason: undefined, host, request: { method: logged.method, path: [sendable(path)], headers: [] } };
+}
+
+function reasonOf(logged: LoggedRequest): Reason | undefined {
+  const { method, status, contentType = '', durationMs = 0 } = logged;
+  if (status === 101) return 'webSocket';
+  if (!['GET', 'HEAD'].includes(method)) return 'notGet';
+  if (status < 200) return 'noResponse';
+  if (status >= 400) return 'errorStatus';
+  if (logged.isLocal === true) return 'local';
+  if (isEventStream(contentType)) return 'eventStream';
+  return durationMs > ANSWER_TIMEOUT ? 'longRunning' : undefined;
+}
+
+/** nginx and Apache write a byte that is not plain as `\xE9`, and HAProxy as `#E9`. Other servers write it as it came. */
 function sendable(path: string): string {
-  return path.replaceAll(/\\x([0-9a-f]{2})/gi, '%$1').replaceAll(/[^!-~]+/g, encodeURIComponent);
+  return path
+    .toWellFormed()
+    .replaceAll(/(?:\\x|#)([0-9a-f]{2})|\\(["\\])/gi, (_, hex?: string, escaped?: string) =>
+      hex === undefined ? encodeURIComponent(escaped ?? '') : `%${hex}`,
+    )
+    .replaceAll(/[^!-~]+/g, encodeURIComponent);
 }

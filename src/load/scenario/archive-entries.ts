@@ -2,34 +2,58 @@
 import { z } from 'zod';
 import { UserError } from '../../app/failure.ts';
 import type { RecordedRequest } from './recorded-scenario.ts';
+import { inHeader } from './template.ts';
 
 /** What a method and the name of a header are made of (RFC 9110, 5.6.2). */
 const TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 
-const headers = z.array(z.object({ name: z.string(), value: z.string() })).default([]);
+/** Tools write null, or nothing, for what they do not know. */
+const optional = <Type extends z.ZodType>(type: Type) => type.optional().catch(undefined);
+const textOrEmpty = z.string().catch('');
+const headers = z.array(z.object({ name: textOrEmpty, value: textOrEmpty })).catch([]);
 const postDataSchema = z.object({
-  mimeType: z.string().default(''),
-  text: z.string().optional(),
+  mimeType: textOrEmpty,
+  text: optional(z.string()),
   params: z
-    .array(z.object({ name: z.string(), value: z.string().default(''), fileName: z.string().optional() }))
-    .default([]),
+    .array(z.object({ name: textOrEmpty, value: textOrEmpty, fileName: optional(z.string()) }))
+    .catch([]),
 });
+/** Fields that begin with an underscore are extensions of Chrome, Safari (`_fetchType`) or Playwright (`_wasFulfilled`). */
 const entrySchema = z.object({
-  startedDateTime: z.string(),
-  request: z.object({
-    method: z.string().regex(TOKEN),
-    url: z.string(),
-    headers,
-    postData: postDataSchema.optional(),
-  }),
-  response: z.object({
-    status: z.number(),
-    headers,
-    content: z.object({ mimeType: z.string().nullish() }).optional(),
-  }),
+  startedDateTime: textOrEmpty,
+  time: optional(z.number()),
+  serverIPAddress: optional(z.string()),
+  _fromCache: z.unknown().optional(),
+  _fetchType: optional(z.string()),
+  _resourceType: optional(z.string()),
+  _wasFulfilled: optional(z.boolean()),
+  request: z
+    .object({ method: textOrEmpty, url: z.string(), headers, postData: optional(postDataSchema) })
+    .refine(({ method, url }) => TOKEN.test(method) || method === '' || !/^https?:/i.test(url), {
+      path: ['method'],
+    }),
+  // A request that was still under way has no response.
+  response: z.preprocess(
+    (response) => response ?? {},
+    z.object({
+      status: z.coerce.number().catch(0),
+      headers,
+      content: optional(z.object({ mimeType: textOrEmpty, text: textOrEmpty, encoding: textOrEmpty })),
+      _transferSize: optional(z.number()),
+      _fetchedViaServiceWorker: optional(z.boolean()),
+      _serviceWorkerResponseSource: optional(z.string()),
+    }),
+  ),
 });
-const archiveSchema = z.object({ log: z.object({ entries: z.array(entrySchema) }) });
-export type Entry = z.output<typeof entrySchema>;
+const archiveSchema = z.object({
+  log: z.object({ creator: optional(z.object({ name: z.string() })), entries: z.array(entrySchema) }),
+});
+export interface Entry extends z.output<typeof entrySchema> {
+  /** The program that wrote the archive. */
+  readonly creator: string;
+  /** When the request was sent; ms. */
+  readonly at: number;
+}
 type PostData = z.output<typeof postDataSchema>;
 
 /** The load has its own: of the connection, of the browser's memory, and of where the page was. */
@@ -37,7 +61,7 @@ const LEFT_OUT =
   /^(?:host$|connection$|content-length$|cookie$|accept-encoding$|transfer-encoding$|origin$|referer$|if-|sec-|upgrade)/i;
 const BOUNDARY = 'holdfast-recorded-form';
 
-/** @param file as messages name it. @throws UserError when it is no HTTP Archive */
+/** In the order of time, which HAR 1.2 leaves to the reader. @param file as messages name it. @throws UserError when it is no HTTP Archive */
 export function entriesOf(text: string, file: string): readonly Entry[] {
   const wrong = (why: string, cause?: unknown): UserError =>
     new UserError(
@@ -51,15 +75,55 @@ export function entriesOf(text: string, file: string): readonly Entry[] {
     throw wrong('it is not JSON', error);
   }
   const found = archiveSchema.safeParse(data);
-  if (found.success) return found.data.log.entries;
+  if (found.success) return inOrder(found.data.log);
   const [issue] = found.error.issues;
   throw wrong(`${issue?.path.join('.') ?? ''} is missing or of another kind`);
 }
 
-/** The values of a header of the answer. Firefox joins them by line breaks. */
+/** Safari writes no time for some entries, and dates redirects in 1970. */
+const EARLIEST = Date.UTC(2000, 0);
+
+/** An entry without a usable time gets that of the next one, to which a redirect has led. */
+function inOrder({ creator, entries }: z.output<typeof archiveSchema>['log']): Entry[] {
+  const times = entries.map(({ startedDateTime }) => Date.parse(startedDateTime));
+  const earliest = times.some((at) => at >= EARLIEST) ? EARLIEST : 0;
+  for (
+    let index = times.length - 1, next = times.findLast((at) => at >= earliest) ?? NaN;
+    index >= 0;
+    index -= 1
+  ) {
+    const at = times[index] ?? NaN;
+    next = times[index] = at >= earliest ? at : next;
+  }
+  return entries
+    .map((entry, index) => ({ ...entry, creator: creator?.name ?? '', at: times[index] ?? NaN }))
+    .toSorted((one, other) => one.at - other.at || 0);
+}
+
+/** The value of a header of the request. */
+export function sent({ request }: Entry, header: string): string | undefined {
+  return request.headers.find(({ name }) => name.toLowerCase() === header)?.value;
+}
+
+export function contentTypes(entry: Entry): string[] {
+  return [entry.response.content?.mimeType ?? '', ...answered(entry, 'content-type')];
+}
+
+export function isHtml(entry: Entry): boolean {
+  return contentTypes(entry).some((type) => /^text\/html\b/i.test(type));
+}
+
+/** The body of the response; empty if it was not recorded. */
+export function bodyText({ response: { content } }: Entry): string {
+  return content?.encoding === 'base64'
+    ? Buffer.from(content.text, 'base64').toString()
+    : (content?.text ?? '');
+}
+
+/** The values of a header of the answer. Firefox joins them by line breaks, and Safari joins cookies by commas. */
 export function answered({ response }: Entry, header: string): string[] {
   return response.headers.flatMap(({ name, value }) =>
-    name.toLowerCase() === header ? value.split('\n') : [],
+    name.toLowerCase() === header ? value.split(header === 'set-cookie' ? /\n|, (?=[\w.-]+=)/ : '\n') : [],
   );
 }
 
@@ -67,16 +131,20 @@ export function isRedirect({ response: { status } }: Entry): boolean {
   return status >= 300 && status !== 304;
 }
 
-export function requestOf({ request: { method, url, headers, postData } }: Entry): RecordedRequest {
+/** What was recorded is text, also where it looks like a place to fill in. */
+export function requestOf(entry: Entry): RecordedRequest {
+  const { method, url, headers, postData } = entry.request;
   const { pathname, search } = new URL(url);
-  const sent = headers.flatMap(({ name, value }) =>
-    TOKEN.test(name) && !LEFT_OUT.test(name) ? [[name.toLowerCase(), value] as const] : [],
+  const kept = headers.flatMap(({ name, value }) =>
+    TOKEN.test(name) && !LEFT_OUT.test(name) ? [[name.toLowerCase(), [inHeader(value)]] as const] : [],
   );
-  const request = { method, path: pathname + search, headers: sent };
+  const needsReferer = method !== 'GET' && sent(entry, 'referer') !== undefined;
+  const request = { method, path: [pathname + search], headers: kept, ...(needsReferer && { needsReferer }) };
   if (postData === undefined) return request;
-  const { type, body } = bodyOf(postData, sent.find(([name]) => name === 'content-type')?.[1]);
-  const others = sent.filter(([name]) => name !== 'content-type');
-  return { ...request, headers: type === '' ? others : [...others, ['content-type', type]], body };
+  const { type, body } = bodyOf(postData, sent(entry, 'content-type'));
+  const others = kept.filter(([name]) => name !== 'content-type');
+  const typed = type === '' ? others : [...others, ['content-type', [inHeader(type)]] as const];
+  return { ...request, headers: typed, body: [body] };
 }
 
 /** A form may be there as its fields alone. */

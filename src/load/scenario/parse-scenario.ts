@@ -6,15 +6,15 @@ import { valueAt } from '../../app/raw-value.ts';
 import { schemaFindings, type FileKind } from '../../app/schema-findings.ts';
 import { unknownPlaces } from './known-places.ts';
 import { requestName } from './request-name.ts';
-import { scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
-import type { Headers, Scenario, Step, UserRequest } from './scenario.ts';
+import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
+import type { Headers, KeepSource, Scenario, Step, UserRequest } from './scenario.ts';
 import { stuckSteps } from './stuck-steps.ts';
-import { parseTemplate } from './template.ts';
+import { parseTemplate, type Template } from './template.ts';
 
 type RequestInFile = ScenarioFile['start'][number];
 
 /** Below them stand passwords of users and tokens, mostly made up, but not always. */
-const SECRET_KEYS = new Set(['headers', 'body', 'data', 'choices', 'add', 'remove']);
+const SECRET_KEYS = new Set(['headers', 'body', 'form', 'data', 'choices', 'add', 'remove']);
 
 /** @param file is used in messages and reports. Throws a `FileError` with every problem, in the order of the file */
 export function parseScenario(text: string, file: string): Scenario {
@@ -23,7 +23,10 @@ export function parseScenario(text: string, file: string): Scenario {
 
 function kindOf(data: unknown): FileKind {
   return {
-    knownKeys: (path) => keysIn(z.toJSONSchema(scenarioSchema, { target: 'draft-07', io: 'input' }), path),
+    knownKeys: (path) =>
+      path.at(-2) === 'keep'
+        ? Object.keys(keepPlaces)
+        : keysIn(z.toJSONSchema(scenarioSchema, { target: 'draft-07', io: 'input' }), path),
     notBuiltYet: () => undefined,
     mayBeSecret: (path) => path.some((key) => SECRET_KEYS.has(key)) || hasQuery(valueAt(data, ...path)),
   };
@@ -63,15 +66,40 @@ function toStep({ name, weight, ...request }: ScenarioFile['steps'][number]): St
   return { ...asked, name: name ?? requestName(asked), weight };
 }
 
-function toRequest({ method, path, headers, body, status, keep }: RequestInFile): UserRequest {
-  return {
-    method,
+function toRequest({ method, path, headers, body, form, status, keep }: RequestInFile): UserRequest {
+  const request = {
+    method: method ?? 'GET',
     path: parseTemplate(path),
     headers: toHeaders(headers),
     ...(body === undefined ? {} : { body: parseTemplate(body) }),
     ...(status === undefined ? {} : { status }),
-    keep: Object.fromEntries(Object.entries(keep).map(([name, keys]) => [name, keys.split('.')])),
+    keep: Object.fromEntries(Object.entries(keep).map(([name, source]) => [name, toKeepSource(source)])),
   };
+  if (form === undefined) return request;
+  if (method === 'GET' || method === 'HEAD')
+    return { ...request, path: [...request.path, path.includes('?') ? '&' : '?', ...toForm(form)] };
+  return {
+    ...request,
+    method: method ?? 'POST',
+    headers: [['content-type', ['application/x-www-form-urlencoded']], ...request.headers],
+    body: toForm(form),
+    needsReferer: true,
+  };
+}
+
+/** The text is encoded here, and the value of each place when it is filled in. */
+function toForm(form: Readonly<Record<string, string>>): Template {
+  const encoded = (text: string): string => encodeURIComponent(text.toWellFormed());
+  return Object.entries(form).flatMap(([name, value], at) => [
+    `${at === 0 ? '' : '&'}${encoded(name)}=`,
+    ...parseTemplate(value).map((part) => (typeof part === 'string' ? encoded(part) : part)),
+  ]);
+}
+
+function toKeepSource(source: RequestInFile['keep'][string]): KeepSource {
+  if (typeof source === 'string') return source.split('.');
+  const [from, name] = Object.entries(source)[0] ?? [];
+  return { from, name } as KeepSource;
 }
 
 function toHeaders(headers: Readonly<Record<string, string>>): Headers {

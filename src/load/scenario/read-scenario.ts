@@ -7,6 +7,8 @@ import { parseScenario } from './parse-scenario.ts';
 import { recordedScenario } from './recorded-scenario.ts';
 import type { Scenario } from './scenario.ts';
 
+export const ONLY_RECORDINGS = '--recorded-host needs a HAR file or an access log as --scenario.';
+
 type Kind = 'written' | 'archive' | 'log';
 
 const ENDINGS = [
@@ -19,23 +21,46 @@ const MOST_BYTES = { written: 1_000_000, archive: 256 * 1_048_576, log: 256 * 1_
 /** So much of its beginning says what a file is. */
 const BEGINNING = 65_536;
 
-/** @param file as messages and reports name it. Throws a `UserError` or a `FileError` if it cannot be used. */
-export function readScenario(content: Buffer, file: string): Scenario {
-  if (content[0] === 0x1f && content[1] === 0x8b)
-    throw new UserError(`${file} is compressed. Unpack it with gunzip, and name what comes out.`);
+/** How files begin that hold their text in another form, and what to do with them. */
+const PACKED = [
+  [/^1f8b/, 'is compressed. Unpack it with gunzip'],
+  [/^504b0304/, 'is a ZIP file. Unpack it with unzip'],
+  [/^28b52ffd/, 'is compressed. Unpack it with unzstd'],
+  [/^fd377a58/, 'is compressed. Unpack it with unxz'],
+  [/^425a68..3141/, 'is compressed. Unpack it with bunzip2'],
+  [/^78(?:9c|da)/, 'is compressed with zlib. Unpack it'],
+  [/^(?:fffe0000|0000feff)/, 'is UTF-32. Convert it to UTF-8'],
+  [/^(?:(?!00)..00){4}|^(?:00(?!00)..){4}/, 'is UTF-16 without a byte order mark. Convert it to UTF-8'],
+] as const;
+
+/**
+ * @param file as messages and reports name it
+ * @param hosts of a recording, those whose requests are replayed
+ * @throws UserError or FileError if it cannot be used
+ */
+export function readScenario(content: Buffer, file: string, hosts: readonly string[] = []): Scenario {
+  requireUnpacked(content, file);
   const kind = ENDINGS.find(([ending]) => ending.test(file))?.[1] ?? kindOf(content);
   if (content.length > MOST_BYTES[kind])
     throw new UserError(`${file} has ${content.length} bytes; it may have at most ${MOST_BYTES[kind]}.`);
-  if (kind === 'log') return recordedScenario(readAccessLog(lenientText(content), file), file);
+  if (kind === 'log') return recordedScenario(readAccessLog(lenientText(content), file, hosts), file);
+  if (kind === 'written' && hosts.length > 0) throw new UserError(ONLY_RECORDINGS);
   const text = fileText(content);
   if (text === undefined) throw new UserError(`${file} is not UTF-8 text. Save it as UTF-8.`);
-  return kind === 'archive' ? recordedScenario(readArchive(text, file), file) : parseScenario(text, file);
+  return kind === 'archive'
+    ? recordedScenario(readArchive(text, file, hosts), file)
+    : parseScenario(text, file);
+}
+
+function requireUnpacked(content: Buffer, file: string): void {
+  const packed = PACKED.find(([magic]) => magic.test(content.toString('hex', 0, 8)))?.[1];
+  if (packed !== undefined) throw new UserError(`${file} ${packed}, and name what comes out.`);
 }
 
 /** Logs have many names: `access_log`, `access.log-20260101`. */
 function kindOf(content: Buffer): Kind {
   const beginning = lenientText(content.subarray(0, BEGINNING));
-  if (/^\s*\{\s*"log"\s*:/.test(beginning)) return 'archive';
+  if (/^\s*\{\s*"log"\s*:\s*\{/.test(beginning)) return 'archive';
   return looksLikeLog(beginning) ? 'log' : 'written';
 }
 

@@ -1,17 +1,10 @@
 /** A scenario of requests that were recorded. Pure. */
-import { defined } from '../../app/defined.ts';
+import { leftOutText, type RecordingSummary } from './left-out.ts';
 import { requestName } from './request-name.ts';
 import { sampledSteps } from './sampled-steps.ts';
-import type { Headers, Scenario, Step, UserRequest } from './scenario.ts';
-import { inHeader } from './template.ts';
+import type { Scenario, Step, UserRequest } from './scenario.ts';
 
-export interface RecordedRequest {
-  readonly method: string;
-  /** With the query. */
-  readonly path: string;
-  readonly headers: readonly (readonly [name: string, value: string])[];
-  readonly body?: string;
-}
+export type RecordedRequest = Omit<UserRequest, 'keep'> & Partial<Pick<UserRequest, 'keep'>>;
 
 export interface Recording {
   /** What each user sends once. */
@@ -21,7 +14,8 @@ export interface Recording {
   /** What each user sends at the end. */
   readonly end?: readonly RecordedRequest[];
   /** How it was understood, for people. */
-  readonly note?: string;
+  readonly note: string;
+  readonly summary: RecordingSummary;
   /** Between two requests of a user, on average, if that is known; ms. */
   readonly think?: number;
 }
@@ -34,7 +28,7 @@ const MOST_STEPS = 100;
 
 /** @param source as reports name it */
 export function recordedScenario(recording: Recording, source: string): Scenario {
-  const { start, steps, end = [], note, think = THINK } = recording;
+  const { start, steps, end = [], note, summary, think = THINK } = recording;
   const counted = new Map<string, Step>();
   for (const request of steps) {
     const same = JSON.stringify([request.method, request.path, request.body]);
@@ -42,9 +36,11 @@ export function recordedScenario(recording: Recording, source: string): Scenario
     const step = asked(request);
     counted.set(same, { ...step, name: requestName(step), weight: weight + 1 });
   }
+  const sampled = `A sample of ${MOST_STEPS} stands for the ${counted.size} different requests.`;
   return {
     source,
-    ...defined({ note }),
+    note: [note, ...(counted.size > MOST_STEPS ? [sampled] : []), leftOutText(summary)].join('\n'),
+    recording: summary,
     target: TARGET,
     users: { ...USERS, think },
     headers: [],
@@ -54,8 +50,6 @@ export function recordedScenario(recording: Recording, source: string): Scenario
   };
 }
 
-/** What was recorded is text, also where it looks like a place to fill in. */
-function asked({ method, path, headers, body }: RecordedRequest): UserRequest {
-  const texts: Headers = headers.map(([name, value]) => [name.toLowerCase(), [inHeader(value)]]);
-  return { method, path: [path], headers: texts, ...(body === undefined ? {} : { body: [body] }), keep: {} };
+function asked(request: RecordedRequest): UserRequest {
+  return { keep: {}, ...request };
 }

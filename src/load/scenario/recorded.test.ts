@@ -155,7 +155,8 @@ test('the log-in is the first change that sets a cookie, and what clears that is
   assert.deepEqual(paths(scenario), ['/login', '/ /cart /buy', '/session']);
   assert.equal(
     scenario.note,
-    'visit.har, requests to shop.example: 1 sent once, 3 repeated, 1 sent at the end',
+    'visit.har, requests to shop.example: 1 sent once, 3 repeated, 1 sent at the end\n' +
+      'Left out 1 of 6 recorded requests:\n  1 sent while logged out, or to log in or out again',
   );
 });
 

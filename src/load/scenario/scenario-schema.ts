@@ -21,27 +21,53 @@ const headers = mapOf(headerName, text('text of one line', { pattern: /^[^\r\n]*
   error: 'a map from a header to its value',
 }).prefault({});
 
+const KEEP =
+  'the keys that lead to a value in JSON, such as user.id, or a map with exactly one of field, meta, header, cookie';
+const nameOf = (what: string): z.ZodOptional<z.ZodString> =>
+  text(`the name of ${what}`, { pattern: /./, longest: 200 }).optional();
+export const keepPlaces = {
+  field: nameOf('a form field'),
+  meta: nameOf('a meta tag'),
+  header: headerName.optional(),
+  cookie: nameOf('a cookie'),
+};
+const keepSource = z.union(
+  [
+    text(KEEP, { pattern: /./ }),
+    group('one of field, meta, header, cookie', keepPlaces).refine(
+      (source) => Object.keys(source).length === 1,
+      { error: KEEP },
+    ),
+  ],
+  { error: KEEP },
+);
+
+const ONE_BODY = { error: 'either body or form, not both', path: ['form'] };
+const hasOneBody = ({ body, form }: { body?: unknown; form?: unknown }): boolean =>
+  body === undefined || form === undefined;
+
 const requestKeys = {
-  method: z.enum(METHODS, { error: METHODS.join(', ') }).default('GET'),
+  method: z.enum(METHODS, { error: METHODS.join(', ') }).optional(),
   path: httpPath,
   headers,
   body: text('text', { longest: LONGEST_TEXT }).optional(),
+  form: mapOf(
+    text('the name of a form field', { pattern: /./, longest: 200 }),
+    text('text; put a number in quotes', { longest: LONGEST_TEXT }),
+    { error: 'a map from a field to its value' },
+  ).optional(),
   status: wholeNumber(200, 599).optional(),
-  keep: mapOf(
-    variableName,
-    text('the keys that lead to a value in the answer, such as user.id', { pattern: /./ }),
-    {
-      error: 'a map from a name to the keys that lead to a value in the answer',
-    },
-  ).prefault({}),
+  keep: mapOf(variableName, keepSource, {
+    error: 'a map from a name to where its value is in the response',
+  }).prefault({}),
 };
 
-const request = group('path and more', requestKeys);
+const request = group('path and more', requestKeys).refine(hasOneBody, ONE_BODY);
 const step = group('path and more', {
   ...requestKeys,
   name: text('a name', { pattern: /./, longest: 100 }).optional(),
   weight: wholeNumber(1, 1_000_000).default(1),
-});
+}).refine(hasOneBody, ONE_BODY);
 
 function listOf<Item extends z.ZodType>(item: Item, of: string): z.ZodArray<Item> {
   const error = `a list of at most ${MOST_REQUESTS} ${of}`;

@@ -1,4 +1,5 @@
 /** What users do, as the load is made of it. All durations are milliseconds. */
+import type { RecordingSummary } from './left-out.ts';
 import { placesIn, type Place, type Template } from './template.ts';
 
 export const MOST_USERS = 1_000_000;
@@ -8,6 +9,8 @@ export interface Scenario {
   readonly source: string;
   /** How a recording was understood, for people. */
   readonly note?: string;
+  /** What was used of a recording, and what was left out. */
+  readonly recording?: RecordingSummary;
   readonly target: Target;
   readonly users: Users;
   /** Of each request; one that names what is not known yet is left out. */
@@ -53,9 +56,16 @@ export interface UserRequest {
   readonly body?: Template;
   /** The status of the right answer; without it any from 200 to 399. */
   readonly status?: number;
-  /** What the user remembers of the answer: by name the keys that lead to it in its JSON. */
-  readonly keep: Readonly<Record<string, readonly string[]>>;
+  /** It carries a Referer of the application, as a browser's form does: Django refuses a POST over HTTPS without one. */
+  readonly needsReferer?: boolean;
+  /** What the user remembers of the response, by name. */
+  readonly keep: Readonly<Record<string, KeepSource>>;
 }
+
+/** A list has the keys that lead to a value in JSON; in a page they name a form field or a meta tag. */
+export type KeepSource =
+  | readonly string[]
+  | { readonly from: 'field' | 'meta' | 'header' | 'cookie'; readonly name: string };
 
 export interface Step extends UserRequest {
   readonly name: string;

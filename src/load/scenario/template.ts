@@ -9,6 +9,18 @@ export interface Place {
   readonly ofOther: boolean;
 }
 
+const COOKIE = 'cookie:';
+
+/** Stands for the current value of one of the user's cookies. No name in a scenario file has a colon. */
+export function cookiePlace(cookie: string): Place {
+  return { name: `${COOKIE}${cookie}`, ofOther: false };
+}
+
+/** The cookie that a place stands for, if any. */
+export function cookieAt({ name }: Place): string | undefined {
+  return name.startsWith(COOKIE) ? name.slice(COOKIE.length) : undefined;
+}
+
 /** What every scenario knows: the number of the user, from 1, and a number that no other request has. */
 export const GIVEN_NAMES = ['user', 'unique'] as const;
 
