@@ -216,6 +216,7 @@ function addProving(add: AddVerb): void {
       '--scenario <file>',
       'what users do: YAML, or recorded in a .har or .log (default: capacity.yaml beside holdfast.yaml, or GET of each route)',
     )
+    .addOption(recordedHost())
     .option(
       '--users <number>',
       'how many users there are at most (default: users.count of the scenario)',
@@ -234,6 +235,7 @@ function addProving(add: AddVerb): void {
     .argument('[name]', 'which drill, or all; --list says what each does')
     .option('--list', 'say what each drill does to a running application, and what its users may notice')
     .option('--scenario <file>', 'what users do (default: as for capacity)')
+    .addOption(recordedHost())
     .option('--calm <time>', 'how long the load goes on before it, and after all is ready again', '5s')
     .option('--yes', "also an installation that isn't marked with `testing: true`")
     .addOption(new Option('--release-node <name>', 'undo the drain of a node').hideHelp())
@@ -291,6 +293,13 @@ function addParts(add: AddVerb): void {
 function count(text: string): number {
   if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError('a whole number is expected');
   return Number(text);
+}
+
+function recordedHost(): Option {
+  return new Option(
+    '--recorded-host <host>',
+    'replay the recorded requests to this host; can be repeated (default: the main host and its API)',
+  ).argParser((host, others: string[] | undefined) => [...(others ?? []), host]);
 }
 
 function userCount(text: string): number {
