@@ -43,7 +43,8 @@ test('a log keeps its origin, key and receipts, and services lose only their pri
   const writing = (async () => {
     while (!done.signal.aborted) {
       const service = await createConnection(url);
-      await service.query('INSERT INTO orders VALUES ()').finally(() => service.end());
+      await service.query('INSERT INTO orders VALUES ()');
+      await service.end();
     }
   })();
   const upgrading = async (): Promise<void> => {
