@@ -34,6 +34,10 @@ interface Sidecar {
   readonly lines: string[];
   /** Asks as the kubelet does: answered when the instance may end. */
   drain(): Promise<number>;
+  /** Asks as any pod can, or as the kubelet does before it restarts a container. */
+  request(): Promise<number>;
+  /** Does what the sidecar's own preStop hook does. */
+  terminate(): Promise<void>;
 }
 
 async function sidecar(routers: string, drain = 60_000, host = POD): Promise<Sidecar> {
@@ -43,7 +47,10 @@ async function sidecar(routers: string, drain = 60_000, host = POD): Promise<Sid
   await writeFile(tokenFile, TOKEN);
   const over = new AbortController();
   const lines: string[] = [];
-  const settings = { service: 'login', instance: 'login-a', routers, tokenFile, host, drain };
+  const termination = { file: join(folder, 'begun'), within: 300 };
+  // As after a restart of the pod's sandbox.
+  await writeFile(termination.file, '');
+  const settings = { service: 'login', instance: 'login-a', routers, tokenFile, host, drain, termination };
   const served = serveDrain(settings, (text) => lines.push(text), over.signal);
   resources.defer(async () => {
     over.abort();
@@ -53,7 +60,9 @@ async function sidecar(routers: string, drain = 60_000, host = POD): Promise<Sid
     'it lives',
     async () => (await fetch(`http://${host}:9000/live`).catch(() => undefined))?.ok === true,
   );
-  return { lines, drain: async () => (await fetch(`http://${host}:9000/drain`)).status };
+  const request = async (): Promise<number> => (await fetch(`http://${host}:9000/drain`)).status;
+  const terminate = (): Promise<void> => writeFile(termination.file, '');
+  return { lines, request, terminate, drain: () => terminate().then(request) };
 }
 
 const said = ({ lines }: Sidecar, pattern: RegExp): boolean => lines.some((line) => pattern.test(line));
@@ -107,8 +116,17 @@ soak('without routers the application is being removed: the instance may end', a
   assert.equal(await pod.drain(), 200);
 });
 
+test('a request before the pod terminates is refused, and leaves the whole drain time to the termination', async () => {
+  const pod = await sidecar(loopback(2), 250);
+  assert.equal(await pod.request(), 403);
+  assert.equal(pod.lines.length, 0, 'no router was asked for anything');
+  assert.equal(await pod.drain(), 200);
+  assert.match(pod.lines.join('\n'), /^waits: .*\nthe drain time is over/);
+});
+
 test('who asks and goes away leaves nothing behind, and asks again', async () => {
   const pod = await sidecar(loopback(2));
+  await pod.terminate();
   const leaves = new AbortController();
   const asked = fetch(`http://${POD}:9000/drain`, { signal: leaves.signal }).catch(() => 'gone');
   await eventually('it waits', () => said(pod, /does not answer/));

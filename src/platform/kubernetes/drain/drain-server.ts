@@ -2,8 +2,11 @@
  * Holds the end of an instance back: the pod's preStop hook asks `/drain`, which is answered when no router
  * has users there and none will send new ones, and what it hands over is elsewhere. When the drain time is over,
  * the routers are made to let users go who stay where they are, so that nobody is sent to an instance that ends.
+ * Anybody can reach the port, so a request has no effect unless the pod really terminates, and none shortens the time of another.
  */
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { askRelease, askSlots, askState } from './ask-routers.ts';
@@ -14,6 +17,7 @@ export const DRAIN_PORT = 9000;
 /** Between two rounds of questions; ms. */
 const PAUSE = 500;
 const RELEASE_PAUSE = 200;
+const TERMINATION_POLL = 50;
 
 type Log = (text: string) => void;
 
@@ -24,14 +28,12 @@ interface Drain {
 
 /** Listens until the signal is aborted. */
 export async function serveDrain(settings: DrainSettings, log: Log, signal: AbortSignal): Promise<void> {
-  /** When the drain time is over, by the process's clock; it begins with the first question. */
-  let deadline: number | undefined;
+  // The volume outlives the containers when the kubelet recreates the pod's sandbox.
+  if (settings.termination !== undefined) await rm(settings.termination.file, { force: true });
   const server = createServer((request, response) => {
     if (request.url === '/live') response.end('live\n');
-    else if (request.url === '/drain') {
-      deadline ??= performance.now() + heldBackFor(settings);
-      void answerWhenDrained({ settings, log }, response, deadline, signal);
-    } else response.writeHead(404).end();
+    else if (request.url === '/drain') void answerWhenDrained({ settings, log }, response, signal);
+    else response.writeHead(404).end();
   });
   server.requestTimeout = 0;
   server.listen(DRAIN_PORT, settings.host);
@@ -42,17 +44,14 @@ export async function serveDrain(settings: DrainSettings, log: Log, signal: Abor
 }
 
 /** Ends also when whoever asked has gone. */
-async function answerWhenDrained(
-  drain: Drain,
-  response: ServerResponse,
-  deadline: number,
-  signal: AbortSignal,
-): Promise<void> {
+async function answerWhenDrained(drain: Drain, response: ServerResponse, signal: AbortSignal): Promise<void> {
   const gone = new AbortController();
   response.once('close', () => gone.abort());
   const over = AbortSignal.any([signal, gone.signal]);
   try {
-    if (await drainedBy(deadline, drain, over))
+    if (!(await isTerminating(drain.settings, over)))
+      return void response.writeHead(403).end('the pod is not terminating\n');
+    if (await drainedInTime(drain, over))
       drain.log('drained: no router has users here, and none sends new ones');
     else if (drain.settings.sessions !== undefined)
       drain.log('the drain time is over: sessions are left here');
@@ -63,9 +62,19 @@ async function answerWhenDrained(
   }
 }
 
+async function isTerminating({ termination }: DrainSettings, signal: AbortSignal): Promise<boolean> {
+  if (termination === undefined) return true;
+  const giveUp = performance.now() + termination.within;
+  while (!existsSync(termination.file)) {
+    if (performance.now() >= giveUp) return false;
+    await sleep(TERMINATION_POLL, undefined, { signal });
+  }
+  return true;
+}
+
 /** @returns false when the drain time is over before the instance is drained */
-async function drainedBy(deadline: number, { settings, log }: Drain, signal: AbortSignal): Promise<boolean> {
-  const limit = AbortSignal.timeout(Math.max(0, Math.ceil(deadline - performance.now())));
+async function drainedInTime({ settings, log }: Drain, signal: AbortSignal): Promise<boolean> {
+  const limit = AbortSignal.timeout(heldBackFor(settings));
   const either = AbortSignal.any([signal, limit]);
   let absent = 0;
   let said = '';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
 import { UserError } from '../../../app/failure.ts';
 import { drainSettings, heldBackFor } from './drain-settings.ts';
 
@@ -36,4 +37,24 @@ test('sessions that are handed over have the time, too, in which other users are
   const sessions = { port: 7071, tokenFile: '/sessions/token' };
   assert.equal(heldBackFor({ drain: 30_000 }), 30_000);
   assert.equal(heldBackFor({ drain: 30_000, sessions }), 40_000);
+});
+
+test('the sidecar waits for the file that its own preStop hook writes, in a volume that no other container has', () => {
+  interface Container {
+    readonly name: string;
+    readonly env?: readonly { name: string; value?: string }[];
+    readonly lifecycle?: object;
+    readonly volumeMounts?: readonly { name: string; mountPath: string }[];
+  }
+  const { spec } = podTemplates(rendered(FULL)).get('Deployment shop-login') ?? {};
+  const containers = [spec?.['initContainers'], spec?.['containers']].flat() as Container[];
+  const sidecar = containers.find(({ name }) => name === 'drain');
+  const variables = (sidecar?.env ?? []).map(({ name, value = 'from the pod' }) => [name, value] as const);
+  const { file = '' } = drainSettings(Object.fromEntries(variables)).termination ?? {};
+  assert.deepEqual(sidecar?.lifecycle, { preStop: { exec: { command: ['touch', file] } } });
+  const volume = sidecar.volumeMounts?.find(({ mountPath }) => file.startsWith(`${mountPath}/`))?.name;
+  const mounting = containers.filter(({ volumeMounts = [] }) =>
+    volumeMounts.some(({ name }) => name === volume),
+  );
+  assert.deepEqual(mounting, [sidecar]);
 });

@@ -4,6 +4,9 @@ import { durationIn, textIn, type Environment } from '../../../app/environment.t
 /** How long routers are asked to let the users go when they do not answer; ms. Pods have as long beyond their drain time. */
 export const RELEASED_WITHIN = 10_000;
 
+/** The two preStop hooks of a pod start together. On a busy node the one that writes the file may be this much later; ms. */
+const TERMINATION_WITHIN = 10_000;
+
 export interface DrainSettings {
   readonly service: string;
   /** The pod's name, which is the instance id. */
@@ -13,6 +16,8 @@ export interface DrainSettings {
   readonly tokenFile: string;
   /** How long users may stay once the instance is to end; ms. */
   readonly drain: number;
+  /** Exists once the pod terminates. A pod that an earlier version has defined lacks it, and there any request begins a drain. */
+  readonly termination?: { readonly file: string; readonly within: number };
   /** Where the instance says what it still has, if it hands its sessions over. */
   readonly sessions?: { readonly port: number; readonly tokenFile: string };
   /** What it listens at; by default all addresses of the pod. */
@@ -37,7 +42,13 @@ export function drainSettings(env: Environment): DrainSettings {
     drain: durationIn(env, 'HOLDFAST_DRAIN'),
     host: env['HOLDFAST_HOST'],
     ...sessionSettings(env),
+    ...terminationSettings(env),
   };
+}
+
+function terminationSettings(env: Environment): Pick<DrainSettings, 'termination'> {
+  const file = env['HOLDFAST_TERMINATION_FILE'];
+  return file === undefined ? {} : { termination: { file, within: TERMINATION_WITHIN } };
 }
 
 function sessionSettings(env: Environment): Pick<DrainSettings, 'sessions'> {

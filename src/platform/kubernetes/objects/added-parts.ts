@@ -126,6 +126,13 @@ function sessionToken(app: App, service: string): object {
   return { name: SESSION_TOKEN_MOUNT.name, secret };
 }
 
+/**
+ * The kubelet runs a sidecar's preStop hook as soon as the pod begins to terminate, and not when it only restarts the service's container.
+ * Nothing on the network can write to this volume, so the file proves a termination without a secret in the pod's spec.
+ */
+const TERMINATION_MOUNT = { name: 'termination', mountPath: '/var/run/holdfast-termination' };
+const TERMINATION_FILE = `${TERMINATION_MOUNT.mountPath}/begun`;
+
 function drainSidecar(app: App, service: Service, handoff: boolean, images: Images): PodAddition {
   const names = namesOf(app.name);
   return {
@@ -142,12 +149,15 @@ function drainSidecar(app: App, service: Service, handoff: boolean, images: Imag
           { name: 'HOLDFAST_ROUTERS', value: names.routers },
           { name: 'HOLDFAST_DRAIN', value: `${seconds(leaveTime(service))}s` },
           { name: 'HOLDFAST_TOKEN_FILE', value: '/var/run/holdfast-internal/token' },
+          { name: 'HOLDFAST_TERMINATION_FILE', value: TERMINATION_FILE },
           ...(handoff ? SESSION_VARIABLES : []),
           ...SMALL_PROCESS,
         ],
         ports: [{ name: 'drain', containerPort: PORTS.drain }],
+        lifecycle: { preStop: { exec: { command: ['touch', TERMINATION_FILE] } } },
         volumeMounts: [
           { name: 'internal', mountPath: '/var/run/holdfast-internal', readOnly: true },
+          TERMINATION_MOUNT,
           ...(handoff ? [SESSION_TOKEN_MOUNT] : []),
         ],
         resources: ownResources(10, 32 * MEBIBYTE, 128 * MEBIBYTE),
@@ -156,6 +166,8 @@ function drainSidecar(app: App, service: Service, handoff: boolean, images: Imag
     ],
     volumes: [
       { name: 'internal', secret: { secretName: names.internal } },
+      // In memory, because node autoscalers do not evict a pod with a volume on the node's disk.
+      { name: TERMINATION_MOUNT.name, emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
       ...(handoff ? [sessionToken(app, service.name)] : []),
     ],
   };
