@@ -21,6 +21,7 @@ export interface LedgerInput {
   readonly owner: About['owner'];
   readonly ipv6?: boolean;
   readonly deleteData?: boolean;
+  readonly lacksZones?: boolean;
   /** Of the database's URL, which the processes read at their start: another one replaces them. */
   readonly revision: string;
 }
@@ -38,6 +39,7 @@ export function ledgerObjects({
   owner,
   ipv6,
   deleteData,
+  lacksZones,
   revision,
 }: LedgerInput): WantedObject[] {
   if (app.ledger === undefined) return [];
@@ -60,7 +62,7 @@ export function ledgerObjects({
         strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } },
         template: {
           metadata: { labels: about.labels, annotations: { [ANNOTATIONS.template]: revision } },
-          spec: pod(app, images, everyAddress(ipv6)),
+          spec: pod(app, images, everyAddress(ipv6), lacksZones),
         },
       },
     }),
@@ -94,7 +96,7 @@ function rights(name: string, about: About): Manifest[] {
   ];
 }
 
-function pod(app: App, images: Images, host: string): object {
+function pod(app: App, images: Images, host: string, lacksZones: boolean | undefined): object {
   const name = namesOf(app.name).ledger;
   const field = (variable: string, fieldPath: string): object => ({
     name: variable,
@@ -107,7 +109,7 @@ function pod(app: App, images: Images, host: string): object {
     ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
     tolerations: tolerations(),
-    topologySpreadConstraints: spread(selectorOf(app.name, 'ledger')),
+    topologySpreadConstraints: spread(selectorOf(app.name, 'ledger'), lacksZones),
     securityContext: POD_SECURITY,
     containers: [
       {
