@@ -7,7 +7,8 @@ import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from './api
 import { Informer } from './api/informer.ts';
 import { ClusterView, OWNED_KINDS, type Kind } from './cluster-view.ts';
 import { APP_LABEL } from './objects/names.ts';
-import { conditionOf, type AppObject, type Node } from './observe/kinds.ts';
+import type { AppObject } from './observe/kinds.ts';
+import { nodeSummary } from './observe/placement.ts';
 
 const LABELLED_KINDS = [...OWNED_KINDS, 'Pod', 'PersistentVolumeClaim'] as const;
 const APPLIED_KINDS: ReadonlySet<Kind> = new Set(OWNED_KINDS);
@@ -91,11 +92,11 @@ export class ClusterCache {
       .map(({ metadata }) => keyOf(metadata));
   }
 
-  /** Nodes report every few seconds; only whether one answers matters. */
+  /** Nodes report every few seconds; only what `nodeSummary` has matters. */
   #watchNodes(informer: Informer<KubeObject>, listener: (key: string) => void): () => void {
     const known = new Map<string, string | undefined>();
     return informer.onChange((key, object) => {
-      const state = object === undefined ? undefined : conditionOf(object as Node, 'Ready')?.status;
+      const state = object === undefined ? undefined : nodeSummary(object);
       if (known.get(key) === state) return;
       if (state === undefined) known.delete(key);
       else known.set(key, state);

@@ -34,6 +34,7 @@ import type { AgentReport } from './database/single-agents.ts';
 import type { DatabaseTurns } from './database-turns.ts';
 import { observeApplication } from './observe/observe-application.ts';
 import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-members.ts';
+import { lacksZones } from './observe/placement.ts';
 import type { RoundCache } from './round-cache.ts';
 import type { AskRouters } from './router-states.ts';
 import type { LoadLooks } from '../../scaling/load-looks.ts';
@@ -209,6 +210,7 @@ export class ClusterPlatform {
       owner: ownerOf(this.#input.object),
       images,
       ipv6,
+      lacksZones: lacksZones(view.all('Node')),
       restarts,
       random,
       certificate: makeGroupCertificate,

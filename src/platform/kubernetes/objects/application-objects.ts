@@ -24,6 +24,8 @@ export interface Surroundings {
   readonly images: Images;
   /** Pods have IPv6 addresses, perhaps others too; without a word IPv4. */
   readonly ipv6?: boolean;
+  /** Some node has no zone label. */
+  readonly lacksZones?: boolean;
   readonly deleteData: boolean;
   readonly restarts: Readonly<Record<string, number>>;
   readonly count: (service: Service) => number;
@@ -74,14 +76,14 @@ export function migrationSource({ migrations }: App): MigrationFiles | undefined
 }
 
 function inputOf(app: App, service: Service, around: Surroundings): ServiceInput {
-  const { namespace, owner, restarts, ipv6, isBeingReleased } = around;
+  const { namespace, owner, restarts, ipv6, lacksZones, isBeingReleased } = around;
   const files = migrationSource(app);
   const input: ServiceInput = {
     app,
     service,
     namespace,
     owner,
-    ...defined({ ipv6, isBeingReleased }),
+    ...defined({ ipv6, lacksZones, isBeingReleased }),
     count: around.count(service),
     exists: around.deployed(service.name) !== undefined,
     revision: digest([

@@ -5,6 +5,8 @@ import type { App } from '../../../app/model.ts';
 export const APP_LABEL = 'holdfast.dev/app';
 /** The label of a service's objects and pods. */
 export const SERVICE_LABEL = 'holdfast.dev/service';
+/** The label of a node that names its zone. */
+export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 /** Annotations of pods and objects that the controller works from. */
 export const ANNOTATIONS = {

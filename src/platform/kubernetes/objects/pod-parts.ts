@@ -1,5 +1,6 @@
 /** The pieces that pods of every kind share. They pass the restricted Pod Security Standard. */
 import type { App, Resources } from '../../../app/model.ts';
+import { ZONE_LABEL } from './names.ts';
 
 /** The user that Holdfast's own images run as, and the group that owns their volumes. */
 export const HOLDFAST_USER = 10_001;
@@ -48,9 +49,15 @@ export function tolerations(seconds = LEAVE_DEAD_NODE): object[] {
   }));
 }
 
-/** Pods of one kind in different zones and on different nodes where there are some; of each version by itself, so that a release spreads too. */
-export function spread(labels: Record<string, string>): object[] {
-  return ['topology.kubernetes.io/zone', 'kubernetes.io/hostname'].map((topologyKey) => ({
+/**
+ * Prefers different nodes and zones for the pods of one part. Each revision counts by itself, so that old pods don't skew a release.
+ * It is no requirement, because a full node would then keep pods pending. It is no anti-affinity, for which GKE Autopilot demands
+ * larger CPU requests.
+ * @param lacksZones The scheduler skips all preferences on a node that lacks the label of any of them, so the zone is left out then.
+ */
+export function spread(labels: Record<string, string>, lacksZones: boolean | undefined): object[] {
+  const keys = [...(lacksZones === true ? [] : [ZONE_LABEL]), 'kubernetes.io/hostname'];
+  return keys.map((topologyKey) => ({
     maxSkew: 1,
     topologyKey,
     whenUnsatisfiable: 'ScheduleAnyway',

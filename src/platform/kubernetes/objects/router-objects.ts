@@ -23,6 +23,8 @@ export interface RouterInput {
   readonly namespace: string;
   readonly owner: About['owner'];
   readonly structure: PublishedStructure;
+  /** Some node has no zone label. */
+  readonly lacksZones?: boolean;
 }
 
 /** How long a router may finish requests that are under way; s. */
@@ -92,7 +94,7 @@ function rights(app: App, about: About): Manifest[] {
   ];
 }
 
-function deployment({ app, images }: RouterInput, about: About): Manifest {
+function deployment({ app, images, lacksZones }: RouterInput, about: About): Manifest {
   const selector = selectorOf(app.name, 'router');
   return manifest('apps/v1 Deployment', namesOf(app.name).router, about, {
     spec: {
@@ -106,13 +108,13 @@ function deployment({ app, images }: RouterInput, about: About): Manifest {
           labels: labelsOf(app.name, 'router'),
           annotations: { [LOCAL_VOLUMES]: 'run,scratch' },
         },
-        spec: routerPod(app, images, selector),
+        spec: routerPod(app, images, spread(selector, lacksZones)),
       },
     },
   });
 }
 
-function routerPod(app: App, images: Images, selector: Record<string, string>): object {
+function routerPod(app: App, images: Images, topologySpreadConstraints: object[]): object {
   const names = namesOf(app.name);
   const field = (name: string, fieldPath: string): object => ({
     name,
@@ -125,7 +127,7 @@ function routerPod(app: App, images: Images, selector: Record<string, string>): 
     ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
     tolerations: tolerations(),
-    topologySpreadConstraints: spread(selector),
+    topologySpreadConstraints,
     securityContext: POD_SECURITY,
     containers: [
       {

@@ -41,6 +41,8 @@ export interface ServiceInput {
   readonly owner: About['owner'];
   /** Pods have IPv6 addresses, perhaps others too. */
   readonly ipv6?: boolean;
+  /** Some node has no zone label. */
+  readonly lacksZones?: boolean;
   /** No instance is taken away for a lower load meanwhile. */
   readonly isBeingReleased?: boolean;
 }
@@ -142,7 +144,7 @@ function podTemplate(input: ServiceInput, selector: Record<string, string>): obj
     spec: {
       ...podSettings(service),
       ...pullSecrets(app),
-      topologySpreadConstraints: spread(selector),
+      topologySpreadConstraints: spread(selector, input.lacksZones),
       ...(initContainers.length === 0 ? {} : { initContainers }),
       containers: [ownContainer(input)],
       ...(volumes.length === 0 ? {} : { volumes }),

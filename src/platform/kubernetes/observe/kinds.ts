@@ -1,5 +1,6 @@
 /** What is read of the objects that the API server keeps. */
 import type { KubeObject } from '../api/kube-object.ts';
+import { ZONE_LABEL } from '../objects/names.ts';
 
 export interface Condition {
   readonly type: string;
@@ -111,6 +112,10 @@ export interface ConfigMap extends KubeObject {
 }
 
 export interface Node extends KubeObject {
+  readonly spec?: {
+    readonly unschedulable?: boolean;
+    readonly taints?: readonly { readonly key: string; readonly effect: string }[];
+  };
   readonly status?: { readonly conditions?: readonly Condition[] };
 }
 
@@ -147,7 +152,7 @@ export function time(text: string | undefined): number | undefined {
 /** The zones of nodes that have one, by the nodes' names. */
 export function zonesOf(nodes: readonly Node[]): ReadonlyMap<string, string> {
   const zoneOf = ({ metadata: { name, labels } }: Node): [string, string][] => {
-    const zone = labels?.['topology.kubernetes.io/zone'];
+    const zone = labels?.[ZONE_LABEL];
     return zone === undefined ? [] : [[name, zone]];
   };
   return new Map(nodes.flatMap(zoneOf));

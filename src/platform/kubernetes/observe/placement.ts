@@ -1,0 +1,88 @@
+/** Which nodes can take pods, and which pods share a node although they need not. Pure. */
+import { listed } from '../../../app/words.ts';
+import { SERVICE_LABEL, ZONE_LABEL } from '../objects/names.ts';
+import { holds, type Node, type Pod } from './kinds.ts';
+
+/** Kubernetes sets taints with this prefix while a node is cordoned, unreachable or short of resources. */
+const TRANSIENT_TAINT = 'node.kubernetes.io/';
+
+function blockingTaints({ spec }: Node): string[] {
+  return (spec?.taints ?? []).filter(({ effect }) => effect !== 'PreferNoSchedule').map(({ key }) => key);
+}
+
+function takesPods(node: Node): boolean {
+  return holds(node, 'Ready') && node.spec?.unschedulable !== true && blockingTaints(node).length === 0;
+}
+
+/** It is not reserved, as a control plane is, and its cloud has initialized it. It may be down just now. */
+function isWorker(node: Node): boolean {
+  return blockingTaints(node).every((key) => key.startsWith(TRANSIENT_TAINT));
+}
+
+/** Whether a worker node has no zone label. Pod templates depend on this, so it stays the same when a node fails or is drained. */
+export function lacksZones(nodes: readonly Node[]): boolean {
+  return nodes.some((node) => isWorker(node) && node.metadata.labels?.[ZONE_LABEL] === undefined);
+}
+
+/** Changes whenever a node changes in a way that matters to an application. */
+export function nodeSummary(node: Node): string {
+  const zone = node.metadata.labels?.[ZONE_LABEL];
+  return JSON.stringify([holds(node, 'Ready'), takesPods(node), isWorker(node), zone]);
+}
+
+const PART_LABEL = 'app.kubernetes.io/name';
+const SPREAD_PARTS: ReadonlySet<string> = new Set(['router', 'ledger', 'database', 'holdfast']);
+
+/**
+ * A warning for each part whose pods all run on one node, and for database servers of which any two do, while another node could take one.
+ * @param pods of one application, or of the controller
+ * @returns undefined on a cluster with one node, where there is no choice
+ */
+export function sharedNodes(pods: readonly Pod[], nodes: readonly Node[]): string[] | undefined {
+  if (nodes.filter(isWorker).length < 2) return undefined;
+  const available = nodes.filter(takesPods).map(({ metadata }) => metadata.name);
+  const up = new Set(nodes.filter((node) => holds(node, 'Ready')).map(({ metadata }) => metadata.name));
+  const running = pods.filter((pod) => isReplica(pod) && isStaying(pod) && up.has(nodeOf(pod)));
+  return [...Map.groupBy(running, ({ metadata }) => metadata.labels?.[PART_LABEL] ?? '')]
+    .flatMap(([part, own]) => {
+      const free = available.filter((node) => own.every((pod) => nodeOf(pod) !== node)).toSorted();
+      return free.length === 0 || isRollingOut(own) ? [] : warningsOf(part, own, free);
+    })
+    .toSorted();
+}
+
+function warningsOf(part: string, pods: readonly Pod[], free: readonly string[]): string[] {
+  return [...Map.groupBy(pods, nodeOf)]
+    .filter(([, { length }]) => length > 1 && (part === 'database' || length === pods.length))
+    .map(([node, together]) => {
+      const names = together.map(({ metadata }) => metadata.name).toSorted();
+      const who = part === 'database' ? listed(names) : `all ${names.length} pods`;
+      const none = `${listed(free)} ${free.length === 1 ? 'has' : 'have'} none`;
+      return `${part}: ${who} run on node ${node} and would fail together, while ${none}. ${remedy(part, together[0], names)}`;
+    });
+}
+
+/** A restart also gives a service the spread constraints that fit the cluster now. */
+function remedy(part: string, pod: Pod | undefined, names: readonly string[]): string {
+  const { labels = {}, namespace = '' } = pod?.metadata ?? {};
+  if (SERVICE_LABEL in labels) return `To spread them: holdfast restart ${part}`;
+  const how = part === 'database' ? 'To move one, unless its volume is local to the node' : 'To move one';
+  return `${how}: kubectl delete pod ${names.at(-1) ?? ''} --namespace ${namespace}`;
+}
+
+function isReplica({ metadata: { labels = {} } }: Pod): boolean {
+  return SERVICE_LABEL in labels || SPREAD_PARTS.has(labels[PART_LABEL] ?? '');
+}
+
+function isStaying({ metadata, status }: Pod): boolean {
+  return metadata.deletionTimestamp === undefined && !['Failed', 'Succeeded'].includes(status?.phase ?? '');
+}
+
+/** A new pod may well start beside the one that it replaces. */
+function isRollingOut(pods: readonly Pod[]): boolean {
+  return new Set(pods.map(({ metadata }) => metadata.labels?.['pod-template-hash'])).size > 1;
+}
+
+function nodeOf({ spec }: Pod): string {
+  return spec.nodeName ?? '';
+}
