@@ -15,6 +15,8 @@ export interface Publish {
   readonly kind: 'publish';
   readonly table: CopiedTable;
   readonly reason: string;
+  /** Both owners of some slots have died. */
+  readonly losesSessions?: true;
 }
 
 /** The first table, and one without those that are lost: the second owner takes over, somebody else has the copy. */
@@ -37,6 +39,7 @@ export function replaceLost(view: View): Publish | undefined {
       after,
     }),
     reason: lostReason(view, gone, withoutCopy),
+    ...(withoutCopy > 0 ? { losesSessions: true } : {}),
   };
 }
 
