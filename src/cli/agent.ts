@@ -26,7 +26,7 @@ export async function agent(_options: CommonOptions, context: VerbContext): Prom
     end: context.interrupted,
     hurry: context.hurried,
   });
-  const server = await serveAgentApi(agentApi(agent), {
+  const server = await serveAgentApi(agentApi(agent, membership?.self), {
     port: settings.probePort,
     host: settings.host,
     certificate,

@@ -90,9 +90,10 @@ test('no data and no password is on the wire once all servers have the certifica
   await gets(database, 'db-1', 'was read');
   await until(
     () => `the network hears what is no secret\n${database.told()}`,
-    async () => network.hasHeard('"role":"replica"'),
+    async () => network.hasHeard('mysql_native_password'),
   );
-  for (const text of ['was in the clear', 'was read', 'password of'])
+  await database.complete();
+  for (const text of ['was in the clear', 'was read', 'password of', '"role":'])
     assert.equal(network.hasHeard(text), false, text);
 
   const replica = connectionOptions(database.url('db-2', 'holdfast-replica-db-1'));
@@ -101,6 +102,7 @@ test('no data and no password is on the wire once all servers have the certifica
   const headers = { authorization: 'Bearer password of holdfast-replica-db-1' };
   const refused = await fetch(`http://127.0.0.1:${agentPort ?? 0}/copy`, { headers });
   assert.equal(refused.status, 403, 'the password alone is not enough');
+  assert.equal((await fetch(`http://127.0.0.1:${agentPort ?? 0}/logged`)).status, 403);
 
   const accounts = await accountsWith(database, makeGroupCertificate());
   await restart(database, 'db-1', { accounts });
@@ -111,6 +113,7 @@ test('no data and no password is on the wire once all servers have the certifica
   await restart(database, 'db-1', { accounts, isNew: true });
   await until(
     () => `a new one gets no copy\n${database.told()}`,
-    () => /db-2 can't be asked for a copy of its data: it has another certificate/.test(database.told()),
+    () => /db-2 can't be asked: it has another certificate/.test(database.told()),
   );
+  assert.equal((await database.stateOf('db-1'))?.data?.hasData, false);
 });

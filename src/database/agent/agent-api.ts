@@ -4,13 +4,16 @@ import { createServer as createSecureServer, type Server as SecureServer } from 
 import { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server';
-import { Hono } from 'hono';
+import { Hono, type Context } from 'hono';
 import { stream } from 'hono/streaming';
 import { LONGEST_WATCH, PROOF_HEADER } from '../activity/watch-request.ts';
 import type { DatabaseAgent } from './database-agent.ts';
 import type { AgentState } from './agent-state.ts';
 import { listenForEither, type Listening } from './either-server.ts';
 import { groupTls } from './group-tls.ts';
+import { MEMBER_HEADER } from './member-client.ts';
+
+const ONLY_MEMBERS = 'only for members of this database';
 
 export type AgentApi = Hono<{ Bindings: HttpBindings }>;
 
@@ -18,15 +21,26 @@ export type AgentApi = Hono<{ Bindings: HttpBindings }>;
  * `/live`: the agent is at work, also while MariaDB starts, recovers or is started again. `/ready`: MariaDB
  * answers and has its accounts. `/state`: an AgentState as JSON. `/metrics`: for Prometheus. Of a member: `/primary` and `/replica?behind=SECONDS` answer 200
  * while connections for writes or reads belong here, `/member` is a MemberState, `/logged` the last GTID of each writer,
- * `/copy` its data. `POST /watch?for=MS`: a DatabaseUse, for `capacity`.
+ * `/copy` its data. Members make these three requests with their certificate. `POST /watch?for=MS`: a DatabaseUse, for `capacity`.
+ * @param self the id of a member
  */
 export function agentApi(
   agent: Pick<DatabaseAgent, 'state' | 'member' | 'metrics' | 'mayWatch' | 'watch'>,
+  self?: string,
 ): AgentApi {
   const state = (): Promise<AgentState> => agent.state();
   const api: AgentApi = new Hono();
+  api.use(async (c, next) => {
+    if (self !== undefined) c.header(MEMBER_HEADER, self);
+    await next();
+  });
+  // A proxy names the server that it checks, whose address this member may have got since.
+  const meantMember = (c: Context): typeof agent.member => {
+    const meant = /\bname=[^/;]*\/([^;]+)/.exec(c.req.header('x-haproxy-server-state') ?? '')?.[1];
+    return meant === undefined || meant === self ? agent.member : undefined;
+  };
   api.get('/primary', async (c) => {
-    const { member } = agent;
+    const member = meantMember(c);
     // A proxy that knows already that this is no primary gets its response when that changes, and so has to poll far less often.
     if (c.req.header('x-haproxy-server-state')?.startsWith('DOWN') === true) await member?.untilPrimary();
     const belongsHere = member?.takesWrites === true;
@@ -35,23 +49,31 @@ export function agentApi(
     return c.text('no', 503);
   });
   api.get('/replica', async (c) => {
-    const { role, applies, behind = Infinity } = (await agent.member?.state()) ?? {};
+    const { role, applies, behind = Infinity } = (await meantMember(c)?.state()) ?? {};
     if (role !== 'replica') return c.text('no', 503);
     const most = Number(c.req.query('behind') ?? Number.MAX_VALUE);
     // After 404 the proxy sends no new connections here, and lets running queries finish.
     return applies === true && behind <= most ? c.text('replica') : c.text('behind', 404);
   });
-  api.get('/member', async (c) => c.json((await agent.member?.state()) ?? {}));
+  api.get('/member', async (c) => {
+    const told = await agent.member?.state();
+    if (told === undefined) return c.json({});
+    return c.json(
+      hasCertificate(c) ? told : { ...told, problem: told.problem && withoutServerText(told.problem) },
+    );
+  });
   api.get('/logged', async (c) => {
+    if (!hasCertificate(c) && (await agent.member?.hasPlainMember()) === false)
+      return c.text(ONLY_MEMBERS, 403);
     const logged = await agent.member?.logged().catch(() => undefined);
     return logged === undefined ? c.text('its server does not answer', 503) : c.text(logged);
   });
   api.get('/copy', async (c) => {
     const { member } = agent;
-    const isEncrypted = c.env.incoming.socket instanceof TLSSocket;
+    const isEncrypted = hasCertificate(c);
     const secret = /^Bearer (.*)$/.exec(c.req.header('authorization') ?? '')?.[1] ?? '';
     if (member === undefined || !(await member.logins.mayCopy({ secret, isEncrypted })))
-      return c.text('only for members of this database', 403);
+      return c.text(ONLY_MEMBERS, 403);
     if (!member.mayDonate) return c.text('its data is not proven to be up to date', 503);
     return stream(c, async (out) => {
       const gone = new AbortController();
@@ -78,6 +100,19 @@ export function agentApi(
   });
   api.get('/state', async (c) => c.json(await state()));
   return api;
+}
+
+/** The TLS server accepts no client without the members' certificate. */
+function hasCertificate({ env }: { readonly env?: Partial<HttpBindings> }): boolean {
+  return env?.incoming?.socket instanceof TLSSocket;
+}
+
+/** What MariaDB and its tools say about a failure can hold the values of rows. */
+function withoutServerText(problem: string): string {
+  return problem.replace(
+    /\b(error \d+|mariadb\S* failed)\b.+/is,
+    '$1 (the log of this server has the details)',
+  );
 }
 
 function remoteAddress({ env }: { readonly env?: Partial<HttpBindings> }): string {

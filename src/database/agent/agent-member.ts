@@ -73,7 +73,12 @@ export class AgentMember {
   constructor(parts: AgentMemberParts) {
     const { membership, meeting, child, supervisor, settings, log, signal } = parts;
     this.#parts = parts;
-    this.#members = new KnownMembers(membership.members, meeting, (ms) => this.#keeper.stretch(ms));
+    this.#members = new KnownMembers(membership.members, {
+      meeting,
+      stretch: (ms) => this.#keeper.stretch(ms),
+      certificate: () => this.logins.certificate(),
+      log,
+    });
     this.logins = new MemberLogins({
       self: membership.self,
       members: this.#members,
@@ -201,6 +206,10 @@ export class AgentMember {
     return { ...start, provider, failoverTimeout, id, address: hostAndPort(host, port), places };
   }
 
+  hasPlainMember(): Promise<boolean> {
+    return this.#members.hasPlainMember();
+  }
+
   get takesWrites(): boolean {
     return this.#member.takesWrites;
   }
@@ -299,7 +308,7 @@ export class AgentMember {
   async state(): Promise<MemberState> {
     const { topology: wanted, members } = this.#parts.membership;
     const state = await this.#member.state();
-    const warnings = [...this.#disk.warnings, ...this.#tables.warnings];
+    const warnings = [...this.#disk.warnings, ...this.#tables.warnings, ...this.#members.warnings];
     return {
       ...state,
       problem: state.problem ?? this.#unshared.problem,

@@ -5,6 +5,7 @@ import { request as requestSecurely } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { OperationError } from '../../app/failure.ts';
 import { groupTls } from './group-tls.ts';
+import { MEMBER_HEADER } from './member-client.ts';
 
 export interface CopyRequest {
   readonly id: string;
@@ -32,6 +33,12 @@ export async function requestCopy(
     signal.throwIfAborted();
     throw new OperationError(`${id} can't be asked for a copy of its data: ${whyNot(cause)}`, { cause });
   })) as [IncomingMessage];
+  if ((response.headers[MEMBER_HEADER] ?? id) !== id) {
+    response.destroy();
+    throw new OperationError(
+      `${id} can't be asked for a copy of its data: another member responds at its address`,
+    );
+  }
   if (response.statusCode === 200) return response;
   throw new OperationError(`${id} gives no copy of its data: ${await text(response)}`);
 }

@@ -1,13 +1,10 @@
 /** The members of a database as each of them knows the others: where they are, what they say, and what is written down of them. */
-import { once } from 'node:events';
-import { Agent, get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
-import { text } from 'node:stream/consumers';
 import { OperationError } from '../../app/failure.ts';
-import { hostAndPort } from '../../app/host-and-port.ts';
 import type { Meeting } from '../replication/lease-store.ts';
 import type { MemberAddress, MemberState } from '../replication/member-parts.ts';
 import type { MemberSettings } from './agent-settings.ts';
+import { MemberClient, WrongPeer, type MemberResponse } from './member-client.ts';
 import { hasEnded, hasStartedPlainly } from './noted-server.ts';
 
 /** How long another agent may take for an answer; ms. */
@@ -15,19 +12,25 @@ const ANSWER_TIMEOUT = 300;
 /** The same where no write waits for it; ms. */
 const LOGGED_TIMEOUT = 10_000;
 
+export interface KnownMembersParts {
+  readonly meeting: Omit<Meeting, 'store'>;
+  /** Scales a timeout to the load of the host. */
+  readonly stretch: (ms: number) => number;
+  /** The one that the members share; it may change. */
+  readonly certificate: () => Promise<string | undefined>;
+  readonly log: (line: string) => void;
+}
+
 export class KnownMembers {
   /** In an order that stays; the first is the first primary. */
   readonly all: readonly MemberSettings[];
-  readonly #meeting: Meeting;
-  readonly #connections = new Agent({ keepAlive: true });
+  readonly #parts: KnownMembersParts;
+  readonly #client = new MemberClient();
+  readonly #wrongPeers = new Map<string, string>();
 
-  readonly #stretch: (ms: number) => number;
-
-  /** @param stretch scales a timeout to the load of the host */
-  constructor(members: readonly MemberSettings[], meeting: Meeting, stretch: (ms: number) => number) {
-    this.#stretch = stretch;
-    this.all = members.map((member) => located(member, meeting));
-    this.#meeting = meeting;
+  constructor(members: readonly MemberSettings[], parts: KnownMembersParts) {
+    this.all = members.map((member) => located(member, parts.meeting));
+    this.#parts = parts;
   }
 
   of(id: string): MemberSettings {
@@ -36,34 +39,50 @@ export class KnownMembers {
     return found;
   }
 
-  /**
-   * Undefined when its agent does not answer in time. Not by fetch(): for 10 s it goes on connecting to an address that nobody has any
-   * more, and keeps the process alive meanwhile.
-   */
+  /** Members at whose address something else has responded last, a sentence each. */
+  get warnings(): readonly string[] {
+    return [...this.#wrongPeers.values()];
+  }
+
+  /** Undefined when its agent does not respond in time, or can't prove who it is. */
   async ask({ id }: MemberAddress): Promise<MemberState | undefined> {
     try {
-      return JSON.parse(await this.#get(id, '/member', this.#stretch(ANSWER_TIMEOUT))) as MemberState;
+      const { body } = await this.#get(id, '/member', this.#parts.stretch(ANSWER_TIMEOUT));
+      return JSON.parse(body) as MemberState;
     } catch {
       return undefined;
     }
   }
 
   /** Which transactions its server has: the last GTID of each writer. @throws when it does not tell */
-  logged(id: string): Promise<string> {
-    return this.#get(id, '/logged', LOGGED_TIMEOUT);
+  async logged(id: string): Promise<string> {
+    return (await this.#get(id, '/logged', LOGGED_TIMEOUT)).body;
   }
 
-  async #get(id: string, path: string, timeout: number): Promise<string> {
-    const { host, agentPort } = this.of(id);
-    const signal = AbortSignal.timeout(timeout);
-    const request = get(`http://${hostAndPort(host, agentPort)}${path}`, {
-      agent: this.#connections,
-      signal,
+  /** Whether some member makes its requests by plain HTTP just now. Only a member can show that, so a stranger can't bring it about. */
+  async hasPlainMember(): Promise<boolean> {
+    if ((await this.#parts.certificate()) === undefined) return true;
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const checks = this.all.map(async ({ id }) => {
+      const { isLegacy } = await this.#get(id, '/live', LOGGED_TIMEOUT / 2);
+      if (isLegacy || (await this.lacksCertificate(id))) resolve(true);
     });
-    const [response] = (await once(request, 'response')) as [IncomingMessage];
-    const body = await text(response);
-    if (response.statusCode === 200) return body;
-    throw new OperationError(`${id} answers ${path} with ${response.statusCode ?? 0}`);
+    return Promise.race([promise, Promise.allSettled(checks).then(() => false)]);
+  }
+
+  async #get(id: string, path: string, timeout: number): Promise<MemberResponse> {
+    const certificate = (await this.lacksCertificate(id)) ? undefined : await this.#parts.certificate();
+    try {
+      const response = await this.#client.get(this.of(id), { path, timeout, certificate });
+      this.#wrongPeers.delete(id);
+      return response;
+    } catch (error) {
+      if (error instanceof WrongPeer && this.#wrongPeers.get(id) !== error.message) {
+        this.#wrongPeers.set(id, error.message);
+        this.#parts.log(error.message);
+      }
+      throw error;
+    }
   }
 
   /**
@@ -82,13 +101,13 @@ export class KnownMembers {
   async lacksCertificate(id: string): Promise<boolean> {
     const { identity } = this.of(id);
     return identity === undefined
-      ? this.#meeting.lacksCertificate?.(id) === true
+      ? this.#parts.meeting.lacksCertificate?.(id) === true
       : hasStartedPlainly(identity);
   }
 }
 
 /** Its address may change with each start. */
-function located(member: MemberSettings, { addressOf }: Meeting): MemberSettings {
+function located(member: MemberSettings, { addressOf }: KnownMembersParts['meeting']): MemberSettings {
   if (addressOf === undefined) return member;
   return {
     ...member,

@@ -75,7 +75,6 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  default_backend primary',
     'backend primary',
     ...asked('/primary'),
-    '  http-check send-state',
     // An agent of an earlier version, which gives another server a copy, keeps the connections that it has.
     '  http-check disable-on-404',
     ...servers,
@@ -116,5 +115,6 @@ function asked(uri: string): string[] {
   return [
     '  option httpchk',
     `  http-check send meth GET uri ${quoted(uri)} ver HTTP/1.1 hdr Host agent hdr Connection close`,
+    '  http-check send-state',
   ];
 }

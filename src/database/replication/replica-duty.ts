@@ -247,7 +247,7 @@ export class ReplicaDuty {
     this.problem = problemOf(status);
     this.isReceiving = receives;
     const isAtWork = applies || this.#asking !== undefined;
-    if (applyError.code !== 0) await this.#applyAgain(applyError.text, lease, running);
+    if (applyError.code !== 0) await this.#applyAgain(errorText(applyError), lease, running);
     else if (receives && !isAtWork && (await this.resign(STOPPED, lease, running)))
       await startApplying(running.session);
     const isBroken = !receives && isAtWork && receiveError.code !== 0;
@@ -277,15 +277,12 @@ export class ReplicaDuty {
     else await startApplying(running.session);
   }
 
-  async #receiveAgain(
-    { code, text }: ReplicaStatus['receiveError'],
-    lease: Lease,
-    running: Running,
-  ): Promise<void> {
+  async #receiveAgain(error: ReplicaStatus['receiveError'], lease: Lease, running: Running): Promise<void> {
+    const { code } = error;
     const mayPass = PASSING.has(code) || (await this.#isAhead(lease, running));
     // The error may be from before the upstream had its present data, so it counts only when another try repeats it.
     const refusal = `${code} in epoch ${lease.epoch}`;
-    if (!mayPass && this.#refusal === refusal) this.divergence = `error ${code}: ${text}`;
+    if (!mayPass && this.#refusal === refusal) this.divergence = errorText(error);
     else {
       this.#refusal = mayPass ? undefined : refusal;
       await running.session.run('STOP SLAVE IO_THREAD', 'START SLAVE IO_THREAD');
@@ -307,9 +304,14 @@ async function hasApplied(received: string, session: Running['session']): Promis
   return (await session.text(`MASTER_GTID_WAIT('${received}', ${APPLY_STEP})`)) === '0';
 }
 
+/** The agent tells strangers nothing that follows the number, so the server's text must come after it. */
+function errorText({ code, text }: ReplicaStatus['applyError']): string {
+  return `error ${code}: ${text}`;
+}
+
 /** What does not mend by itself. */
 function problemOf({ applyError, receives, receiveError }: ReplicaStatus): string | undefined {
-  if (applyError.code !== 0) return applyError.text;
+  if (applyError.code !== 0) return errorText(applyError);
   if (receives || receiveError.code !== NOT_TRUSTED) return undefined;
   return 'it reads no writes: the server that has them has another certificate. Give all servers the same one, and start them anew';
 }
