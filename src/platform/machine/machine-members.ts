@@ -3,10 +3,14 @@
  * primary, and a proxy in front of them. All of them outlive the controller, which only starts what is missing.
  */
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { defined } from '../../app/defined.ts';
 import { OperationError } from '../../app/failure.ts';
+import { groupCertificate } from '../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
+import { MemberClient } from '../../database/agent/member-client.ts';
+import { hasStartedPlainly } from '../../database/agent/noted-server.ts';
 import { needsOperator } from '../../database/recovery/data-report.ts';
 import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import { topologyOf, type Lease } from '../../database/replication/lease.ts';
@@ -47,6 +51,7 @@ export class MachineMembers {
   readonly #parts: DatabaseParts;
   readonly #onChange: () => void;
   readonly #signal: AbortSignal;
+  readonly #client = new MemberClient();
   readonly #watches = new Map<string, ServerWatch>();
   readonly #states = new Map<string, MemberState>();
   /** When each was last seen to work, or first looked at. */
@@ -233,9 +238,7 @@ export class MachineMembers {
     }
     const before = this.#states.get(id)?.role;
     try {
-      const url = `http://${HOST}:${member.agentPort}/member`;
-      const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT) });
-      const told = (await response.json()) as MemberState;
+      const told = await this.#stateOf(member);
       this.#states.set(id, told);
       if (before !== told.role) this.#onChange();
       const state = told.life !== undefined && told.role !== 'down' ? 'ready' : 'unready';
@@ -244,6 +247,18 @@ export class MachineMembers {
       this.#states.delete(id);
       return { state: 'unready' };
     }
+  }
+
+  async #stateOf(member: MemberSettings): Promise<MemberState> {
+    const isPlain = member.identity !== undefined && (await hasStartedPlainly(member.identity));
+    const accounts = join(this.#parts.state.generated, 'database');
+    const certificate = isPlain ? undefined : await groupCertificate(accounts);
+    const { body } = await this.#client.get(member, {
+      path: '/member',
+      timeout: ANSWER_TIMEOUT,
+      certificate,
+    });
+    return JSON.parse(body) as MemberState;
   }
 
   /** The agent ends its server. */
