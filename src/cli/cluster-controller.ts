@@ -12,6 +12,7 @@ import { inClusterConnection } from '../platform/kubernetes/api/connection.ts';
 import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
 import { kubeconfigConnection } from '../platform/kubernetes/api/kubeconfig.ts';
 import { askAgent } from '../platform/kubernetes/database/single-agents.ts';
+import { sendProbe } from '../platform/kubernetes/unready-probes.ts';
 import type { Images } from '../platform/kubernetes/objects/pod-parts.ts';
 import { routerStates } from '../platform/kubernetes/router-states.ts';
 import { controlCluster, type ControllerParts } from './cluster-leadership.ts';
@@ -44,6 +45,7 @@ export async function clusterController(context: VerbContext): Promise<number> {
     identity: env['POD_NAME'] ?? `holdfast-${process.pid}`,
     routers: routerStates,
     askAgent,
+    sendProbe,
     log,
     now: Date.now,
     random: (bytes) => randomBytes(bytes).toString('base64url'),

@@ -17,6 +17,7 @@ import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { PerApp } from '../platform/kubernetes/per-app.ts';
 import { RoundCache } from '../platform/kubernetes/round-cache.ts';
 import { LoadLooks } from '../scaling/load-looks.ts';
+import { UnreadyProbes, type SendProbe } from '../platform/kubernetes/unready-probes.ts';
 import { lookAfter, type RoundSurroundings } from './cluster-round.ts';
 
 /** Applications that are worked on at the same time. */
@@ -31,6 +32,7 @@ export interface ControllerParts
   readonly namespace?: string;
   /** Absent where pods can't be reached. */
   readonly askAgent?: AskAgent;
+  readonly sendProbe?: SendProbe;
   /** From 0 to 1, so that controllers do not all try again at the same time. */
   readonly jitter: () => number;
   /** It has seen all there is, and could lead. */
@@ -54,7 +56,7 @@ export async function controlCluster(parts: ControllerParts, signal: AbortSignal
 
 /** The leader's work: every application once, and whenever something of it changes. */
 async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boolean): Promise<void> {
-  const { cache, log, askAgent: ask } = around;
+  const { cache, log, askAgent: ask, sendProbe } = around;
   log('controller', 'leads');
   const onError = (key: string, error: unknown): void => {
     if (!isOvertaken(error)) log(key, messageOf(error));
@@ -80,6 +82,7 @@ async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boo
     confirmed: new ConfirmedRouters(),
     databaseTurns: new DatabaseTurns((key) => queue.add(key)),
     agents: ask && new SingleAgents({ ask, wake: (key) => queue.add(key), signal }),
+    probes: sendProbe && new PerApp(() => new UnreadyProbes(sendProbe, () => performance.now())),
     loadLooks: new PerApp(() => new LoadLooks(() => performance.now())),
     computed: new PerApp(() => new RoundCache()),
     scaling: new PerApp(() => new LoadScaling()),

@@ -3,6 +3,7 @@ import { messageOf } from '../app/failure.ts';
 import { conditionsOf } from '../controller/conditions.ts';
 import type { LoadScaling } from '../controller/load-scaling.ts';
 import { reconcile, type RoundInput, type RoundResult } from '../controller/reconcile.ts';
+import type { ServiceStatus } from '../controller/status.ts';
 import { describeStep, partOf, type ClusterStep, type ReleaseStep } from '../platform/step.ts';
 import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
 import { KubeApiError } from '../platform/kubernetes/api/kube-error.ts';
@@ -19,6 +20,8 @@ import type { ClusterPrepared } from '../platform/kubernetes/objects/prepared.ts
 import type { AppObject, Condition } from '../platform/kubernetes/observe/kinds.ts';
 import type { PerApp } from '../platform/kubernetes/per-app.ts';
 import type { RoundCache } from '../platform/kubernetes/round-cache.ts';
+import { lossEvents } from '../platform/kubernetes/loss-events.ts';
+import type { UnreadyProbes } from '../platform/kubernetes/unready-probes.ts';
 import type { LoadLooks } from '../scaling/load-looks.ts';
 import { reportStatus } from '../platform/kubernetes/report-status.ts';
 
@@ -28,6 +31,8 @@ const LEAVING_INTERVAL = 2_000;
 const DENIED_INTERVAL = 30_000;
 /** How soon what could not be used is looked at again: a Secret that it lacks is not watched; ms. */
 const PROBLEM_INTERVAL = 10_000;
+/** How soon an instance that is not ready is looked at again: no watch tells when its time is up; ms. */
+const UNREADY_INTERVAL = 5_000;
 /** How often an application is looked at without a reason; ms. */
 const RESYNC = 300_000;
 
@@ -44,6 +49,7 @@ export interface RoundSurroundings {
     Omit<RoundInput<ClusterPrepared>, 'scaling' | 'mayAct' | 'tell' | 'done'> & Pick<RoundParts, 'keepRecord'>
   >;
   readonly agents?: SingleAgents | undefined;
+  readonly probes?: PerApp<UnreadyProbes> | undefined;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
   readonly loadLooks: PerApp<LoadLooks>;
@@ -107,8 +113,8 @@ export async function lookAfter(
 }
 
 function forget(key: string, around: RoundSurroundings): void {
-  const { confirmed, sessions, loadLooks, computed, scaling, agents } = around;
-  for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents]) kept?.forget(key);
+  const { confirmed, sessions, loadLooks, computed, scaling, agents, probes } = around;
+  for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
 }
 
 /** A record that a quota or a policy refuses stays behind, which must not keep the rest of the application from being brought about. */
@@ -129,6 +135,7 @@ function untilAsking(key: string, result: RoundResult, { loadLooks, sessions }: 
 function againAfter(result: RoundResult): number {
   const instances = result.status?.services.flatMap((service) => service.instances) ?? [];
   if (result.leaving || instances.some(({ warm }) => warm !== undefined)) return LEAVING_INTERVAL;
+  if (instances.some(({ state }) => state === 'starting' || state === 'unready')) return UNREADY_INTERVAL;
   if (result.problem !== undefined) return PROBLEM_INTERVAL;
   return result.denied === undefined ? RESYNC : DENIED_INTERVAL;
 }
@@ -148,7 +155,9 @@ async function report(
   const conditions = conditionsOf(result, paused);
   await reportStatus(client, object, { conditions, detail: { ...result.status } }, now());
   const before = (object.status?.['conditions'] ?? []) as readonly Condition[];
-  await tellEvents(object, roleEvents(before, conditions), around);
+  const services = (object.status?.['services'] ?? []) as readonly ServiceStatus[];
+  const losses = lossEvents(services, result.status?.services ?? []);
+  await tellEvents(object, [...roleEvents(before, conditions), ...losses], around);
 }
 
 /** Events are an extra: what can't be written is not missed. */

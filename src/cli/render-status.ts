@@ -40,7 +40,13 @@ export function renderStatus(status: ShownStatus, now: number, paint: Paint): st
     part({ name: 'router', text: status.url ?? '', ...router }, paint),
     ...status.services.flatMap((service) => renderService(service, now, paint)),
   ];
-  return [...lines, ...renderWaits(status, paint)].join('\n');
+  return [...lines, ...renderRedundancy(status, paint), ...renderWaits(status, paint)].join('\n');
+}
+
+function renderRedundancy({ redundancy = [] }: ShownStatus, paint: Paint): string[] {
+  return redundancy.length === 0
+    ? []
+    : ['', ...redundancy.map((text) => paint('yellow', `warning: ${text}`))];
 }
 
 /** What keeps these parts is told beside them, but not what a migration that is at work waits for. */

@@ -160,3 +160,33 @@ test('in every situation each condition has a reason and a sentence, and they ne
     }),
   );
 });
+
+test('an application that serves with less redundancy is Ready, and says what it lacks', () => {
+  const redundancy = { degraded: ['database: 2 of 3 servers are ready'], sharedNodes: ['web: on one node'] };
+  const status = { ...READY, redundancy: [...redundancy.degraded, ...redundancy.sharedNodes] };
+  const conditions = told({ status, redundancy });
+  assert.equal(letters(conditions), 'TFF');
+  assert.match(conditions['Ready']?.message ?? '', /2 of 3 servers are ready; web: on one node$/);
+  const sides = (all: Record<string, StatusCondition>): unknown => [
+    all['FullyReplicated']?.status,
+    all['SpreadOverNodes']?.status,
+  ];
+  assert.deepEqual(sides(conditions), ['False', 'False']);
+  assert.deepEqual(sides(told({ status: READY, redundancy: { degraded: [], sharedNodes: [] } })), [
+    'True',
+    'True',
+  ]);
+  assert.deepEqual(sides(told({ status: READY, redundancy: { degraded: [] } })), ['True', undefined]);
+});
+
+test('an instance that stays unready stalls the application with its cause', () => {
+  const conditions = told({ status: WAITING, unready: 'web-1: /ready hangs' });
+  assert.equal(letters(conditions), 'FFT');
+  assert.match(conditions['Stalled']?.message ?? '', /^web-1: .ready hangs/);
+});
+
+test('a database that is down has a condition with the cause', () => {
+  const database = { topology: 'single', state: 'unready', problem: 'its volume is full' };
+  const { status, message } = told({ status: WAITING, database })['DatabaseReady'] ?? {};
+  assert.deepEqual([status, message], ['False', 'its volume is full']);
+});

@@ -23,15 +23,22 @@ export function conditionsOf(result: RoundResult, paused: boolean): StatusCondit
     condition(
       'Ready',
       isReady,
-      isReady ? ['Ready', 'everything is as wanted'] : (stalled ?? unready(waits, paused)),
+      isReady ? ['Ready', readyWords(status)] : (stalled ?? unready(waits, paused)),
     ),
     reconciling(!paused && !isReady && stalled === undefined, waits, paused),
     condition('Stalled', stalled !== undefined, stalled ?? ['Progressing', 'nothing stands in the way']),
     ...(refused === undefined
       ? []
       : [condition('RolledBack', true, ['NotReadyInTime', rolledBack(refused)])]),
-    ...sideConditions(result),
+    ...sideConditions(result).map((side) => ({ ...side, message: side.message.slice(0, LONGEST) })),
   ];
+}
+
+/** `kubectl get app -o wide` shows this message and no other. */
+function readyWords({ redundancy = [] }: Status): string {
+  return redundancy.length === 0
+    ? 'everything is as wanted'
+    : `it serves, with less redundancy: ${redundancy.join('; ')}`;
 }
 
 function reconciling(isSo: boolean, waits: string, paused: boolean): StatusCondition {
@@ -56,7 +63,14 @@ function unready(waits: string, paused: boolean): Words {
 function stalledBy(result: RoundResult): Words | undefined {
   const { problem = '' } = result.status?.database ?? {};
   const isAboutData = isMismatchProblem(problem) || needsOperator(problem);
-  return isAboutData ? ['DataMismatch', `database: ${problem}`] : stalledRelease(result);
+  return isAboutData
+    ? ['DataMismatch', `database: ${problem}`]
+    : (stalledRelease(result) ?? stalledInstances(result));
+}
+
+function stalledInstances({ unready }: RoundResult): Words | undefined {
+  if (unready === undefined) return undefined;
+  return ['InstanceUnready', `${unready}\nSee why: holdfast logs. To replace it: holdfast restart`];
 }
 
 function stalledRelease({

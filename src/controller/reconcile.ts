@@ -23,6 +23,7 @@ import { CLUSTER_PHASES } from './plan.ts';
 import { planRound } from './round.ts';
 import type { SideFacts } from './side-conditions.ts';
 import { statusOf, type Status } from './status.ts';
+import { unreadyInstances } from './unready-instances.ts';
 
 /** What a round needs of the place where the application runs. */
 export interface RoundPlatform<P extends Prepared> {
@@ -63,6 +64,8 @@ export interface RoundResult extends SideFacts {
   readonly refused?: string;
   /** Services that have not got ready for as long as they may take, and nothing to fall back on. */
   readonly stuck?: string;
+  /** Instances that have been unready for too long, with their causes. */
+  readonly unready?: string;
   /** What the platform refused to do; everything else was done. */
   readonly denied?: string;
   /** An instance leaves, and who is still there changes without a word. */
@@ -93,10 +96,11 @@ export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promi
     ...known,
     ...defined({ denied, volumeProblem: observed.database.volumeProblem, scaling: observed.scaling }),
     ...defined({ contract: status.migrations.contract, outlook: observed.database.outlook }),
+    ...defined({ redundancy: observed.redundancy, database: status.database }),
     // What is being rolled back is not stuck any more.
-    ...defined({
-      stuck: steps.some(({ kind }) => kind === 'roll-back') ? undefined : stuckServices(desired, observed),
-    }),
+    ...(steps.some(({ kind }) => kind === 'roll-back')
+      ? {}
+      : defined({ stuck: stuckServices(desired, observed), unready: unreadyInstances(desired, observed) })),
   };
 }
 

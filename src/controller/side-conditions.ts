@@ -4,6 +4,7 @@
  */
 import type { Observation } from '../platform/observation.ts';
 import type { ContractStatus } from './contract.ts';
+import type { Status } from './status.ts';
 import type { StatusCondition } from './status-condition.ts';
 
 /** What of an observation they are about. */
@@ -12,6 +13,8 @@ export interface SideFacts {
   readonly volumeProblem?: string;
   readonly outlook?: Observation['database']['outlook'];
   readonly scaling?: Observation['scaling'];
+  readonly redundancy?: Observation['redundancy'];
+  readonly database?: Status['database'];
   readonly contract?: ContractStatus | undefined;
 }
 
@@ -20,12 +23,61 @@ export function sideConditions({
   outlook,
   scaling = {},
   contract,
+  redundancy,
+  database,
 }: SideFacts): StatusCondition[] {
   const volume: StatusCondition[] =
     volumeProblem === undefined
       ? []
       : [{ type: 'VolumeAsWanted', status: 'False', reason: 'CannotBeHad', message: volumeProblem }];
-  return [...volume, ...redundant(outlook), ...contracted(contract), ...scaledByLoad(scaling)];
+  return [
+    ...volume,
+    ...databaseReady(database),
+    ...redundant(outlook),
+    ...replicated(redundancy),
+    ...spread(redundancy?.sharedNodes),
+    ...contracted(contract),
+    ...scaledByLoad(scaling),
+  ];
+}
+
+/** The time of its last transition is also how a later controller knows since when the database has been there. */
+function databaseReady(database: SideFacts['database']): StatusCondition[] {
+  if (database === undefined || database.topology === 'none' || database.topology === 'external') return [];
+  const { state, problem = `it is ${state}` } = database;
+  return state === 'ready'
+    ? [{ type: 'DatabaseReady', status: 'True', reason: 'Ready', message: 'it accepts connections' }]
+    : [{ type: 'DatabaseReady', status: 'False', reason: 'Unavailable', message: problem }];
+}
+
+function replicated(redundancy: SideFacts['redundancy']): StatusCondition[] {
+  if (redundancy === undefined) return [];
+  const [type, { degraded }] = ['FullyReplicated', redundancy] as const;
+  return degraded.length === 0
+    ? [
+        {
+          type,
+          status: 'True',
+          reason: 'AllReady',
+          message: 'no database server, router or ledger pod is missing',
+        },
+      ]
+    : [{ type, status: 'False', reason: 'PodsNotReady', message: degraded.join('\n') }];
+}
+
+function spread(sharedNodes: readonly string[] | undefined): StatusCondition[] {
+  if (sharedNodes === undefined) return [];
+  const type = 'SpreadOverNodes';
+  return sharedNodes.length === 0
+    ? [
+        {
+          type,
+          status: 'True',
+          reason: 'Spread',
+          message: 'no part depends on one node while another is free',
+        },
+      ]
+    : [{ type, status: 'False', reason: 'SharedNode', message: sharedNodes.join('\n') }];
 }
 
 function redundant(outlook: SideFacts['outlook']): StatusCondition[] {

@@ -5,7 +5,10 @@ export interface StatusCondition {
     | 'Stalled'
     | 'RolledBack'
     | 'VolumeAsWanted'
+    | 'DatabaseReady'
     | 'DatabaseRedundant'
+    | 'FullyReplicated'
+    | 'SpreadOverNodes'
     | 'ScaledByLoad'
     | 'SchemaContracted';
   readonly status: 'True' | 'False';

@@ -102,6 +102,8 @@ export interface Status {
   };
   readonly router: { readonly state: string; readonly pid?: number; readonly problem?: string };
   readonly waiting: readonly Waiting[];
+  /** On a cluster: warnings about pods that are missing or share a node. Absent when there is none. */
+  readonly redundancy?: readonly string[];
 }
 
 export interface StatusInput {
@@ -140,7 +142,13 @@ export function statusOf(input: StatusInput): Status {
       : { ledger: given(observed.ledger, ['state', 'address', 'pid', 'problem']) }),
     router: given(router, ['state', 'pid', 'problem']),
     waiting,
+    ...redundancyWarnings(observed),
   };
+}
+
+function redundancyWarnings({ redundancy }: Observation): Pick<Status, 'redundancy'> {
+  const warnings = [...(redundancy?.degraded ?? []), ...(redundancy?.sharedNodes ?? [])];
+  return warnings.length === 0 ? {} : { redundancy: warnings };
 }
 
 /** Something is wrong that waiting alone will hardly correct. */

@@ -57,6 +57,8 @@ export interface InstanceObservation {
   readonly mayRun?: boolean;
   /** When it could begin, all that comes before it being done; where there is such a thing. */
   readonly initializedAt?: number;
+  /** When its last failed start began, while it waits for the next one or is in it; on a cluster. */
+  readonly attemptedAt?: number;
   /** Users whose sessions it has, as far as the routers know; known where it matters. */
   readonly users?: number;
   /** Its rank among those that a scale-down takes first; the least goes first. */
@@ -116,6 +118,8 @@ export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' 
   readonly state: 'none' | ServerState['state'];
   /** None of a server elsewhere. */
   readonly members?: readonly DatabaseMember[];
+  /** Since when it has been ready without interruption; on a cluster, and not of an external one. */
+  readonly readySince?: number;
   /** Further processes that have to be started, or started anew; ids. */
   readonly missing?: readonly string[];
   readonly trial?: DatabaseTrial;
@@ -250,6 +254,14 @@ export interface ScalingObservation {
   readonly problem?: string;
 }
 
+/** What makes an application that works less able to survive the next failure, a sentence each. */
+export interface RedundancyObservation {
+  /** Parts of Holdfast that have fewer ready pods than desired. */
+  readonly degraded: readonly string[];
+  /** Pods that share a node although another one is free; undefined on a cluster with one node. */
+  readonly sharedNodes?: readonly string[] | undefined;
+}
+
 export interface Observation {
   readonly now: number;
   readonly database: DatabaseObservation;
@@ -267,6 +279,8 @@ export interface Observation {
   /** On a cluster: the objects that the application consists of, and its rollouts by service. */
   readonly objects?: readonly ObjectObservation[];
   readonly rollouts?: Readonly<Record<string, RolloutObservation>>;
+  /** On a cluster. */
+  readonly redundancy?: RedundancyObservation;
   /** On a cluster: of the services that are scaled by load. */
   readonly scaling?: Readonly<Record<string, ScalingObservation>>;
 }

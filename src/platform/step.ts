@@ -25,6 +25,8 @@ export interface PublishTableStep {
   readonly table: OwnerTable;
   readonly moved: number;
   readonly reason: string;
+  /** Both owners of some slots have died. */
+  readonly losesSessions?: true;
 }
 
 /** Applies what waited until no instance of an older version was left. */

@@ -197,6 +197,7 @@ const STATUS: Complete<Status> = {
   ledger: { state: 'ready', address: '127.0.0.1:7000', pid: 1, problem: 'halted' },
   router: { state: 'ready', pid: 2, problem: 'none' } satisfies Complete<Status['router']>,
   waiting: [{ part: 'login', reason: 'not ready' }],
+  redundancy: ['router: 1 of 2 pods are ready'],
 };
 
 test('a status is kept as it was written, or an unchanged App would be written for ever', async () => {

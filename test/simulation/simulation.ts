@@ -2,7 +2,13 @@
 import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
-import type { AppObject, Condition, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
+import {
+  conditionOf,
+  type AppObject,
+  type Condition,
+  type ConfigMap,
+  type Deployment,
+} from '../../src/platform/kubernetes/observe/kinds.ts';
 import { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
 import { Promises, type Memory } from './promises.ts';
 import { SimulatedApi } from './simulated-api.ts';
@@ -172,6 +178,17 @@ export class Simulation {
 
   /** Nothing more happens to anybody, until nothing changes any more. It does come to rest, and then nobody writes. */
   async settle(): Promise<void> {
+    await this.#rest();
+    // Deadlines pass within a few ticks here, but the controller gives a release its real time with the database.
+    const overdue = (this.api.all('Deployment') as readonly Deployment[]).filter(
+      (one) => conditionOf(one, 'Progressing')?.status === 'False',
+    );
+    if (overdue.length === 0) return;
+    this.api.now += 1_000 * Math.max(...overdue.map(({ spec }) => spec.progressDeadlineSeconds ?? 0));
+    await this.#rest();
+  }
+
+  async #rest(): Promise<void> {
     for (let quiet = 0, ticks = 0; quiet < QUIET; ticks += 1) {
       assert.ok(ticks < FOREVER, `it comes to rest; last: ${this.#lastChanges()}`);
       const before = this.api.history.length;

@@ -1073,6 +1073,12 @@ spec:
                         type: string
                         description: For what.
                   x-kubernetes-list-type: atomic
+                redundancy:
+                  type: array
+                  items:
+                    type: string
+                    description: A warning about pods that are missing or share a node.
+                  x-kubernetes-list-type: atomic
               default:
                 observedGeneration: 0
           x-kubernetes-validations:

@@ -317,3 +317,12 @@ test('an instance that does not answer is let go once others have its users, and
   silent(60_000);
   assert.deepEqual([isLetGo(), isEnded()], [false, false], 'it answers users');
 });
+
+test('the table after the death of both owners loses sessions, and one after a failover does not', () => {
+  const losesAfter = (dead: readonly number[]): boolean => {
+    const place = settled();
+    for (const ordinal of dead) place.set(ordinal, 'ready', 2);
+    return place.settle().some((step) => step.kind === 'publish-table' && step.losesSessions === true);
+  };
+  assert.deepEqual([losesAfter([1]), losesAfter([1, 2])], [false, true]);
+});

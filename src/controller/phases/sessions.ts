@@ -33,10 +33,8 @@ export function planSessions(service: Service, input: PhaseInput, pace: Pace): S
   const view = viewOf(service, input);
   if (awaitsOthers(view, input.observed.now, gatherFor)) return tellAll(view);
   const change = nextChange({ ...situationOf(service, view), stepSizes });
-  if (change?.kind === 'publish') {
-    const { table, reason } = change;
-    return [{ kind: 'publish-table', table, moved: movedSlots(view.inForce, table), reason }];
-  }
+  if (change?.kind === 'publish')
+    return [{ ...change, kind: 'publish-table', moved: movedSlots(view.inForce, change.table) }];
   const told = tellAll(view);
   return change === undefined ? [...told, ...followAgain(view)] : [...told, change];
 }

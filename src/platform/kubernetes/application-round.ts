@@ -20,6 +20,7 @@ import type { Images } from './objects/pod-parts.ts';
 import type { AppObject, ConfigMap, Pod, Secret } from './observe/kinds.ts';
 import type { RoundCache } from './round-cache.ts';
 import type { AskRouters } from './router-states.ts';
+import type { UnreadyProbes } from './unready-probes.ts';
 
 export interface RoundParts {
   readonly platform: ClusterPlatform;
@@ -42,6 +43,7 @@ export interface PartsSurroundings {
   readonly databaseTurns: DatabaseTurns;
   /** None where pods can't be reached. */
   readonly agents?: SingleAgents | undefined;
+  readonly probes?: PerApp<UnreadyProbes> | undefined;
   readonly loadLooks: PerApp<LoadLooks>;
   readonly computed: PerApp<RoundCache>;
   /** Milliseconds since the epoch. */
@@ -52,7 +54,7 @@ export interface PartsSurroundings {
 
 /** @param object the App as it is now */
 export async function roundParts(around: PartsSurroundings, object: AppObject): Promise<RoundParts> {
-  const { client, cache, loadLooks, sessions, agents, ...shared } = around;
+  const { client, cache, loadLooks, sessions, agents, probes, ...shared } = around;
   const { name, namespace = '' } = object.metadata;
   const key = `${namespace}/${name}`;
   const computed = around.computed.of(key);
@@ -86,6 +88,7 @@ export async function roundParts(around: PartsSurroundings, object: AppObject): 
     loadLooks: loadLooks.of(key),
     computed,
     agent,
+    probes: probes?.of(key),
   });
   const record = {
     view,

@@ -37,6 +37,8 @@ import { databaseNameIn, leaseOf, presentMembers } from './observe/observe-membe
 import { lacksZones } from './observe/placement.ts';
 import type { RoundCache } from './round-cache.ts';
 import type { AskRouters } from './router-states.ts';
+import type { UnreadyProbes } from './unready-probes.ts';
+import { appCondition } from './verbs/readiness.ts';
 import type { LoadLooks } from '../../scaling/load-looks.ts';
 
 export interface ClusterPlatformInput {
@@ -61,6 +63,7 @@ export interface ClusterPlatformInput {
   readonly databaseTurns: DatabaseTurns;
   /** What the agent of a single server has said last. */
   readonly agent?: AgentReport | undefined;
+  readonly probes?: UnreadyProbes | undefined;
   readonly loadLooks: LoadLooks;
   readonly computed: RoundCache;
 }
@@ -132,6 +135,8 @@ export class ClusterPlatform {
       routers,
       confirmed,
       agent: this.#input.agent,
+      probes: this.#input.probes,
+      databaseReady: appCondition(object, 'DatabaseReady'),
       certificateProblem: certificateProblem((inForce ?? wanted).app, this.#surroundings().secret, now()),
       sessions,
       loadLooks,

@@ -18,10 +18,10 @@ export function eventOf(step: ReleaseStep | ClusterStep): AppEvent | undefined {
       return { reason: 'RolledBack', action: 'Release', note, type: 'Warning' };
     case 'publish-table':
       return {
-        reason: 'OwnersMoved',
+        reason: step.losesSessions ? 'SessionsLost' : 'OwnersMoved',
         action: 'Route',
         note: `${step.table.service}: ${note}`,
-        type: 'Normal',
+        type: step.losesSessions ? 'Warning' : 'Normal',
       };
     case 'scale-service':
       return { reason: 'Scaled', action: 'Scale', note: `${step.service}: ${note}`, type: 'Normal' };

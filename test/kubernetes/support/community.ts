@@ -80,6 +80,7 @@ interface Event extends KubeObject {
 export interface ToldEvent {
   /** `App`, or the kind of another object. */
   readonly about: string;
+  readonly type: string;
   readonly reason: string;
   readonly note: string;
   /** All of it, with the time first. */
@@ -229,11 +230,11 @@ export class Community implements AsyncDisposable {
         ({ regarding, type, reason }) =>
           regarding?.kind === 'App' || type === 'Warning' || reason === 'Killing',
       )
-      .map(({ eventTime, deprecatedLastTimestamp, regarding = {}, reason = '', note = '' }) => {
+      .map(({ eventTime, deprecatedLastTimestamp, regarding = {}, type = '', reason = '', note = '' }) => {
         const { kind: about = '', name = '' } = regarding;
         const object = about === 'App' ? '' : `${name}: `;
         const at = eventTime ?? deprecatedLastTimestamp ?? '';
-        return { about, reason, note, text: `${at} ${object}${reason}: ${note}` };
+        return { about, type, reason, note, text: `${at} ${object}${reason}: ${note}` };
       })
       .toSorted((one, other) => (one.text < other.text ? -1 : 1));
   }

@@ -72,6 +72,7 @@ export function statusSchema(): object {
     }),
     router: part({ state: text('How it is.'), pid: number('Its process, on a machine.') }),
     waiting: list(map('One part that waits.', { part: text('The part.'), reason: text('For what.') })),
+    redundancy: list(text('A warning about pods that are missing or share a node.')),
   });
 }
 

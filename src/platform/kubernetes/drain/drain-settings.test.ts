@@ -49,9 +49,10 @@ test('the sidecar waits for the file that its own preStop hook writes, in a volu
   const { spec } = podTemplates(rendered(FULL)).get('Deployment shop-login') ?? {};
   const containers = [spec?.['initContainers'], spec?.['containers']].flat() as Container[];
   const sidecar = containers.find(({ name }) => name === 'drain');
-  const variables = (sidecar?.env ?? []).map(({ name, value = 'from the pod' }) => [name, value] as const);
+  assert.ok(sidecar !== undefined);
+  const variables = (sidecar.env ?? []).map(({ name, value = 'from the pod' }) => [name, value] as const);
   const { file = '' } = drainSettings(Object.fromEntries(variables)).termination ?? {};
-  assert.deepEqual(sidecar?.lifecycle, { preStop: { exec: { command: ['touch', file] } } });
+  assert.deepEqual(sidecar.lifecycle, { preStop: { exec: { command: ['touch', file] } } });
   const volume = sidecar.volumeMounts?.find(({ mountPath }) => file.startsWith(`${mountPath}/`))?.name;
   const mounting = containers.filter(({ volumeMounts = [] }) =>
     volumeMounts.some(({ name }) => name === volume),

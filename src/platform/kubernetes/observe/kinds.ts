@@ -41,6 +41,13 @@ export interface ContainerSpec {
   readonly env?: readonly { readonly name: string; readonly value?: string }[];
   readonly name: string;
   readonly image: string;
+  readonly readinessProbe?: {
+    readonly timeoutSeconds?: number;
+    readonly httpGet?: {
+      readonly path: string;
+      readonly httpHeaders?: readonly { readonly name: string; readonly value: string }[];
+    };
+  };
   readonly startupProbe?: {
     readonly periodSeconds?: number;
     readonly failureThreshold?: number;
@@ -67,7 +74,7 @@ export interface Pod extends KubeObject {
 }
 
 export interface Deployment extends KubeObject {
-  readonly spec: { readonly replicas?: number };
+  readonly spec: { readonly replicas?: number; readonly progressDeadlineSeconds?: number };
   readonly status?: {
     readonly observedGeneration?: number;
     readonly replicas?: number;

@@ -7,6 +7,7 @@ import type { OwnerTable } from '../../../routing/owner-table.ts';
 import {
   blockedDatabase,
   databaseOf,
+  type DatabaseMember,
   type DatabaseObservation,
   type InstanceObservation,
   type MigrationsObservation,
@@ -22,11 +23,13 @@ import type { ClusterPrepared } from '../objects/prepared.ts';
 import { claimProblem } from './claim-change.ts';
 import type { ConfirmedRouters } from '../confirmed-routers.ts';
 import type { AgentReport } from '../database/single-agents.ts';
+import type { UnreadyProbes } from '../unready-probes.ts';
 import type { RoundCache } from '../round-cache.ts';
 import { tokenSecret, type AskRouters, type RouterStates } from '../router-states.ts';
 import {
   silentNodes,
   zonesOf,
+  type Condition,
   type ConfigMap,
   type Deployment,
   type Job,
@@ -35,13 +38,14 @@ import {
   type Pod,
   type Secret,
 } from './kinds.ts';
-import { observeDatabase } from './observe-database.ts';
+import { observeDatabase, readySince } from './observe-database.ts';
 import { observeInstances } from './observe-instances.ts';
 import { observeLedger } from './observe-ledger.ts';
 import { observeLoad } from './observe-load.ts';
 import { observeMigrations } from './observe-migrations.ts';
 import { observeObjects } from './observe-objects.ts';
 import { leaseOf, membersChange, outlookOf } from './observe-members.ts';
+import { observeRedundancy } from './observe-redundancy.ts';
 import { observeRollout } from './observe-rollout.ts';
 import { observeRouter } from './observe-router.ts';
 import { observeScaling } from './observe-scaling.ts';
@@ -64,6 +68,9 @@ export interface ApplicationInput extends AppRef {
   readonly confirmed: ConfirmedRouters;
   /** What the agent of a single server has said last. */
   readonly agent?: AgentReport | undefined;
+  readonly probes?: UnreadyProbes | undefined;
+  /** The App's condition `DatabaseReady`, as it was last reported. */
+  readonly databaseReady?: Condition | undefined;
   /** What is wrong with the certificate of the routers. */
   readonly certificateProblem?: string | undefined;
   readonly sessions: AppSessions;
@@ -77,7 +84,13 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
   const [silent, zones] = [silentNodes(nodes), zonesOf(nodes)];
   const pods = view.of<Pod>('Pod', input);
   const token = view.get<Secret>('Secret', { namespace, name: tokenSecret(name) });
-  const seen = observeInstances({ app: inForce.app, pods, silent, users: {} });
+  const seen = observeInstances({
+    app: inForce.app,
+    pods,
+    silent,
+    users: {},
+    probed: input.probes?.of(pods),
+  });
   const states = input.routers(pods, token);
   const users = await observeUsers(seen, inForce.app, scale, states);
   const withUsers = seen.map((instance) => {
@@ -87,17 +100,18 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
   const tokens = sessionTokens(inForce.app, view.get('Secret', { namespace, name: namesOf(name).sessions }));
   const { instances, handOvers } = await input.sessions.observe({ instances: withUsers, pods, tokens });
   const deployment = (of: string): Deployment | undefined => view.get('Deployment', { namespace, name: of });
+  const database = seenDatabase(input, pods, silent);
   const rollouts = inForce.app.services.map(({ name: service }) => {
     const own = instances.filter((instance) => instance.service === service);
-    return [service, observeRollout(deployment(namesOf(name).service(service)), own, now)] as const;
+    return [service, observeRollout(deployment(namesOf(name).service(service)), own, now, database)] as const;
   });
+  const deployments = { router: deployment(namesOf(name).router), ledger: deployment(namesOf(name).ledger) };
   const router = observeRouter({
     ...input,
-    deployment: deployment(namesOf(name).router),
+    deployment: deployments.router,
     pods,
     instances,
   });
-  const ledger = { namespace, name: namesOf(name).ledger };
   const serving = servingRouters(pods, silent);
   const load = await observeLoad({
     app: inForce.app,
@@ -111,11 +125,9 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
     now,
     instances,
     handOvers,
-    database: seenDatabase(input, pods, silent),
-    ...defined({
-      ledger: observeLedger(inForce.app, deployment(ledger.name), pods, view.get('ConfigMap', ledger)),
-      load,
-    }),
+    database,
+    redundancy: observeRedundancy({ database, deployments, pods, nodes }),
+    ...defined({ ledger: seenLedger(input, pods), load }),
     migrations: migrationsOf(input, pods),
     router: { ...router, ...defined({ problem: input.certificateProblem ?? router.problem }), lacks },
     objects: observeObjects(input),
@@ -124,6 +136,14 @@ export async function observeApplication(input: ApplicationInput): Promise<Obser
       view.get('HorizontalPodAutoscaler', { namespace, name: namesOf(name).service(service) }),
     ),
   };
+}
+
+function seenLedger(
+  { view, namespace, name, inForce }: ApplicationInput,
+  pods: readonly Pod[],
+): Observation['ledger'] {
+  const ref = { namespace, name: namesOf(name).ledger };
+  return observeLedger(inForce.app, view.get('Deployment', ref), pods, view.get('ConfigMap', ref));
 }
 
 /** By service that hands sessions over. */
@@ -186,13 +206,22 @@ function seenDatabase(
   });
   const problems = servers.map(({ claim }) => claimProblem(database, claim, view.all('StorageClass')));
   const trial = observeTrial(input, silent);
+  const primary = servers.find(({ role }) => role === 'primary');
   return {
     ...databaseOf(members),
+    ...(primary === undefined
+      ? { problem: noPrimary(members) }
+      : { readySince: readySince(primary.pod, input.databaseReady, input.now) }),
     ...blockedDatabase(lease?.blocked),
     address,
     ...membersChange(wanted.app, view, input),
     ...defined({ volumeProblem: problems.find(Boolean), trial, outlook: outlookOf(wanted.app, view, input) }),
   };
+}
+
+function noPrimary(members: readonly DatabaseMember[]): string {
+  const causes = members.flatMap(({ id, problem }) => (problem === undefined ? [] : [`${id}: ${problem}`]));
+  return ['no server is the primary yet', ...causes].join('; ');
 }
 
 function externalAddress(database: App['database']): { address?: string } {

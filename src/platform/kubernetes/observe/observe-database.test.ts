@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PersistentVolumeClaim, Pod } from './kinds.ts';
-import { observeDatabase, type DatabaseInput } from './observe-database.ts';
+import { observeDatabase, readySince, type DatabaseInput } from './observe-database.ts';
 
 const CLAIM: PersistentVolumeClaim = {
   apiVersion: 'v1',
@@ -84,4 +84,22 @@ test('a claim that nobody serves is told with what to do', () => {
   const { problem } = seen({ pod: waiting, claim: pending, hasDefaultStorage: false });
   assert.match(problem ?? '', /no default storage class.*database\.storageClass/s);
   assert.equal(seen({ pod: waiting, claim: pending }).problem, undefined);
+});
+
+test('a server whose pod does not finish terminating names what holds it', () => {
+  const held = pod({}, { ...LEAVES, finalizers: ['example.org/backup'] });
+  assert.match(
+    seen({ pod: held }).problem ?? '',
+    /is terminating, and is held by the finalizer example.org.backup/,
+  );
+});
+
+test('a new controller knows since when the database is ready, from its pod and from the App', () => {
+  const at = (minute: number, status: 'True' | 'False' = 'True') =>
+    ({ type: 'Ready', status, lastTransitionTime: new Date(minute * 60_000).toISOString() }) as const;
+  const primary = pod({ conditions: [at(5)] });
+  const minutes = [undefined, at(2), at(7), at(7, 'False')].map(
+    (told) => readySince(primary, told, 9 * 60_000) / 60_000,
+  );
+  assert.deepEqual(minutes, [5, 5, 7, 9]);
 });

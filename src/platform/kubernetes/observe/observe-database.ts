@@ -3,7 +3,15 @@ import { defined } from '../../../app/defined.ts';
 import { mismatchProblem } from '../../../database/server/data-record.ts';
 import type { DatabaseMember } from '../../observation.ts';
 import type { AgentReport } from '../database/single-agents.ts';
-import { holds, isOnSilentNode, type PersistentVolumeClaim, type Pod } from './kinds.ts';
+import {
+  conditionOf,
+  holds,
+  isOnSilentNode,
+  time,
+  type Condition,
+  type PersistentVolumeClaim,
+  type Pod,
+} from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 export interface DatabaseInput {
@@ -37,7 +45,24 @@ function notReady(pod: Pod, input: DatabaseInput): Pick<DatabaseMember, 'state' 
   if (mismatch !== undefined) return { state: 'failed', problem: mismatchProblem(input.id, mismatch) };
   const { text = problem, failed = false } = podProblem(pod, input.silent) ?? {};
   const state = failed ? 'failed' : hasStarted(pod) ? 'unready' : 'starting';
-  return { state, ...defined({ problem: noStorage(input) ?? text }) };
+  return { state, ...defined({ problem: noStorage(input) ?? terminating(pod) ?? text }) };
+}
+
+function terminating({ metadata: { name, deletionTimestamp, finalizers = [] } }: Pod): string | undefined {
+  if (deletionTimestamp === undefined) return undefined;
+  const held = finalizers.length === 0 ? '' : `, and is held by the finalizer ${finalizers.join(', ')}`;
+  return `pod ${name} is terminating${held}`;
+}
+
+/**
+ * Since when a database that is ready now has been so. Both sources outlive the controller: the pod knows of restarts that no
+ * controller saw, and the App's condition knows of times when the pods were ready and none was the primary.
+ * @param reported the App's condition `DatabaseReady`
+ */
+export function readySince(primary: Pod | undefined, reported: Condition | undefined, now: number): number {
+  if (reported?.status === 'False') return now;
+  const conditions = [primary && conditionOf(primary, 'Ready'), reported];
+  return Math.max(...conditions.map((condition) => time(condition?.lastTransitionTime) ?? 0));
 }
 
 function hasStarted(pod: Pod): boolean {

@@ -281,3 +281,24 @@ test('the oldest pod is the first, and users and ranks are as they were told', (
     ],
   );
 });
+
+test('an unready instance names its health path, and what the controller has found there', () => {
+  const running = pod({ web: { started: true } });
+  const readinessProbe = { httpGet: { path: '/login' }, timeoutSeconds: 10 };
+  const pods = [
+    { ...running, spec: { nodeName: 'one', containers: [{ name: 'web', image: '', readinessProbe }] } },
+  ];
+  const problem = (over: object): string | undefined =>
+    observeInstances({ app: APP, pods, silent: new Set(), users: {}, ...over })[0]?.problem;
+  assert.equal(problem({}), '/login does not answer 2xx within 10 s');
+  assert.equal(problem({ probed: new Map([['shop-web-1', '/login answers 500']]) }), '/login answers 500');
+  assert.equal(problem({ silent: new Set(['one']) }), 'node one does not answer');
+});
+
+test('an instance that starts again says when its last failed start began', () => {
+  const lastState = { terminated: { exitCode: 1, startedAt: AT } };
+  assert.equal(seen({ web: { lastState } })?.attemptedAt, Date.parse(AT));
+  const initContainerStatuses = [{ name: 'wait-for-migrations', ready: false, restartCount: 1, lastState }];
+  assert.equal(seen({ status: { initContainerStatuses } })?.attemptedAt, Date.parse(AT));
+  assert.equal(seen({ ready: true, web: { lastState } })?.attemptedAt, undefined);
+});

@@ -5,6 +5,7 @@ import type { InstanceObservation, InstanceState } from '../../observation.ts';
 import { ANNOTATIONS, PORTS, SERVICE_LABEL } from '../objects/names.ts';
 import { conditionOf, holds, isOnSilentNode, time, type ContainerStatus, type Pod } from './kinds.ts';
 import { isWorkerBetweenRuns, podProblem } from './pod-problem.ts';
+import { readinessProblem } from './readiness-probe.ts';
 
 /** By it a ReplicaSet chooses which of its pods go first (KEP-2255). */
 export const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
@@ -19,15 +20,18 @@ export interface InstancesInput {
   readonly silent: ReadonlySet<string>;
   /** Users of an instance as far as the routers were asked, by pod. */
   readonly users: Readonly<Record<string, number>>;
+  /** What the readiness paths of unready pods have answered the controller, by pod. */
+  readonly probed?: ReadonlyMap<string, string> | undefined;
 }
 
 /** In the order of their names' age: the oldest first. */
-export function observeInstances({ app, pods, silent, users }: InstancesInput): InstanceObservation[] {
+export function observeInstances(input: InstancesInput): InstanceObservation[] {
+  const { app, pods } = input;
   const workers = new Set(app.services.filter(({ isWorker }) => isWorker).map(({ name }) => name));
   return pods
     .filter((pod) => pod.metadata.labels?.[SERVICE_LABEL] !== undefined && pod.status?.phase !== 'Succeeded')
     .toSorted((a, b) => age(a) - age(b) || (a.metadata.name < b.metadata.name ? -1 : 1))
-    .map((pod, index) => observePod(pod, index + 1, silent, users[pod.metadata.name]))
+    .map((pod, index) => observePod(pod, index + 1, input))
     .map((instance) => (workers.has(instance.service) ? { ...instance, port: NO_PORT } : instance))
     .filter(
       ({ service, state, mayRun }) =>
@@ -38,8 +42,7 @@ export function observeInstances({ app, pods, silent, users }: InstancesInput): 
 function observePod(
   pod: Pod,
   ordinal: number,
-  silent: ReadonlySet<string>,
-  users: number | undefined,
+  { silent, users, probed }: InstancesInput,
 ): InstanceObservation {
   const main = mainContainer(pod);
   const state = stateOf(pod, main, silent);
@@ -55,12 +58,14 @@ function observePod(
     hung: false,
     signalled: false,
     ...problemOf(pod, main, silent),
+    ...defined({ problem: isOnSilentNode(pod, silent) ? undefined : readinessProblem(pod, probed) }),
     ...defined({
       leaveBy: leaveBy(pod, state),
       node: pod.spec.nodeName,
-      users,
+      users: users[pod.metadata.name],
       rank: rankOf(pod),
       initializedAt: initializedAt(pod),
+      attemptedAt: state === 'starting' ? attemptedAt(pod, main) : undefined,
       mayRun: state === 'dead' && isOnSilentNode(pod, silent) ? true : undefined,
     }),
   };
@@ -115,6 +120,12 @@ function leaveBy(pod: Pod, state: InstanceState): number | undefined {
 function initializedAt(pod: Pod): number | undefined {
   const condition = conditionOf(pod, 'Initialized');
   return condition?.status === 'True' ? time(condition.lastTransitionTime) : undefined;
+}
+
+/** Of the container that holds the pod up: an init container that has not succeeded, or else the service's own. */
+function attemptedAt(pod: Pod, main: ContainerStatus | undefined): number | undefined {
+  const { state, lastState } = pod.status?.initContainerStatuses?.find(({ ready }) => !ready) ?? main ?? {};
+  return time((state?.terminated ?? lastState?.terminated)?.startedAt);
 }
 
 function rankOf({ metadata }: Pod): number | undefined {

@@ -77,3 +77,33 @@ test('a version that waits for a node or its image is given longer than one that
   assert.equal(after(1, [waits, runs]), 'stuck');
   assert.equal(after(11, [waits]), 'stuck');
 });
+
+test('time without a database does not count against a release', () => {
+  const conditions = [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }] as const;
+  const late = {
+    ...deployment({ ...DONE, updatedReplicas: 1, conditions }),
+    spec: { replicas: 2, progressDeadlineSeconds: 55 },
+  };
+  const instance = {
+    id: 'web-9',
+    state: 'starting',
+    failed: true,
+    problem: 'not ready',
+  } as InstanceObservation;
+  assert.deepEqual(observeRollout(late, [instance], 9e9, { state: 'unready' }), {
+    state: 'changing',
+    replicas: 2,
+    problem: 'waits for the database (1 of 2 replaced)',
+  });
+  const readySince = 1_000_000;
+  const after = (seconds: number, attemptedAt: number): string =>
+    observeRollout(late, [{ ...instance, attemptedAt }], readySince + seconds * 1000, {
+      state: 'ready',
+      readySince,
+    }).state;
+  assert.equal(after(54, readySince + 1), 'changing');
+  assert.equal(after(55, readySince + 1), 'stuck', 'it has failed with the database, too');
+  assert.equal(after(354, readySince - 1), 'changing', 'the kubelet may not have restarted it yet');
+  assert.equal(after(355, readySince - 1), 'stuck');
+  assert.equal(observeRollout(late, [instance], 0, { state: 'ready' }).state, 'stuck', 'an external one');
+});

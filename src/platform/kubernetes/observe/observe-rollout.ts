@@ -1,5 +1,6 @@
 /** How far Kubernetes is with a Deployment. Pure. */
 import type { InstanceObservation, RolloutObservation } from '../../observation.ts';
+import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../time-with-database.ts';
 import { conditionOf, time, type Deployment } from './kinds.ts';
 
 /** How long a release waits for nodes and images beyond the time that its instances have; ms. */
@@ -10,6 +11,7 @@ export function observeRollout(
   deployment: Deployment | undefined,
   instances: readonly InstanceObservation[],
   now: number,
+  database: DatabaseClock['database'] = { state: 'none' },
 ): RolloutObservation {
   if (deployment === undefined) return { state: 'absent', replicas: 0 };
   const { generation = 0 } = deployment.metadata;
@@ -18,21 +20,27 @@ export function observeRollout(
   const failing = instances.filter(({ failed }) => failed);
   const problem = progressOf(replicas, counts, failing);
   if (counts.observedGeneration < generation) return { state: 'changing', replicas, problem };
-  if (isOverdue(deployment, instances, now))
+  if (isOverdue(deployment, instances, { database, now }))
     // Between two deaths an instance does not fail: it has been started again.
     return { state: 'stuck', replicas, problem: progressOf(replicas, counts, [...failing, ...instances]) };
-  return isComplete(replicas, counts)
-    ? { state: 'complete', replicas }
-    : { state: 'changing', replicas, problem };
+  if (isComplete(replicas, counts)) return { state: 'complete', replicas };
+  const waits = `waits for the database (${progressOf(replicas, counts, [])})`;
+  return { state: 'changing', replicas, problem: isDatabaseDown(database) ? waits : problem };
 }
 
-/** Only a version that has run, or that can't, is a bad one: for a node or an image it is waited longer. */
-function isOverdue(deployment: Deployment, instances: readonly InstanceObservation[], now: number): boolean {
+/** Only a version that has run, or that can't, is a bad one: for a node or an image it is waited longer. Time without a database does not count. */
+function isOverdue(
+  deployment: Deployment,
+  instances: readonly InstanceObservation[],
+  clock: DatabaseClock,
+): boolean {
   const progress = conditionOf(deployment, 'Progressing');
   if (progress?.reason !== 'ProgressDeadlineExceeded') return false;
   const late = instances.filter(({ state }) => state === 'starting' || state === 'unready');
+  const allowance = (deployment.spec.progressDeadlineSeconds ?? 0) * 1000;
+  if (![{}, ...late].every((one) => hadTimeWithDatabase(one, allowance, clock))) return false;
   if (late.length === 0 || late.some(({ waitsForCluster }) => waitsForCluster !== true)) return true;
-  return now - (time(progress.lastTransitionTime) ?? 0) > CLUSTER_PATIENCE;
+  return clock.now - (time(progress.lastTransitionTime) ?? 0) > CLUSTER_PATIENCE;
 }
 
 type Counts = typeof NONE;

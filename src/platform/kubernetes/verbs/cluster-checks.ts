@@ -9,6 +9,7 @@ import { holds, silentNodes, type Deployment, type Node } from '../observe/kinds
 import { readVersions } from './cluster-versions.ts';
 import { checkMetrics, checkPods, checkRights, checkStorage } from './application-checks.ts';
 import type { CheckInput, ClusterFinding } from './cluster-finding.ts';
+import { checkControllerPlacement, checkPlacement } from './placement-checks.ts';
 
 type Check = (input: CheckInput) => Promise<ClusterFinding | undefined>;
 
@@ -36,6 +37,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'storage class': checkStorage,
   rights: checkRights,
   pods: checkPods,
+  placement: checkPlacement,
+  'controller placement': checkControllerPlacement,
 };
 
 /** What the user may not see is no problem: whoever may can look. */

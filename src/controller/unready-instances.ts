@@ -1,0 +1,34 @@
+/** Instances that stay unready outside a rollout, for which Kubernetes has no deadline. Pure. */
+import type { InstanceObservation, Observation } from '../platform/observation.ts';
+import { hadTimeWithDatabase } from '../platform/time-with-database.ts';
+import type { Desired } from './desired.ts';
+
+/** An instance may be unready for `health.start`, and at least this long; ms. */
+const LEAST_ALLOWANCE = 60_000;
+
+/** Names those for which waiting will hardly help, each with its cause. Undefined when there is none. */
+export function unreadyInstances(
+  { wanted, inForce, accepted }: Desired,
+  observed: Observation,
+): string | undefined {
+  // The release that is on its way may be the fix.
+  if (inForce !== wanted) return undefined;
+  const { instances, now } = observed;
+  const lastStart = accepted === inForce ? 0 : Math.max(...instances.map(({ startedAt }) => startedAt));
+  const words = inForce.app.services.flatMap(({ name, health }) => {
+    const allowance = Math.max(health.start, LEAST_ALLOWANCE);
+    return instances
+      .filter((one) => one.service === name && one.template === inForce.templates[name] && isFailing(one))
+      .filter(({ since, initializedAt = 0 }) => now - Math.max(since, initializedAt, lastStart) >= allowance)
+      .filter((one) => hadTimeWithDatabase(one, allowance, observed))
+      .map(
+        ({ id, since, problem = '' }) =>
+          `${id} has not been ready since ${new Date(since).toISOString()}: ${problem}`,
+      );
+  });
+  return words.length === 0 ? undefined : words.join('; ');
+}
+
+function isFailing({ state, problem, waitsForCluster }: InstanceObservation): boolean {
+  return (state === 'unready' || state === 'starting') && problem !== undefined && waitsForCluster !== true;
+}

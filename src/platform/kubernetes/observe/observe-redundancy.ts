@@ -1,0 +1,43 @@
+/** What an application that works lacks to survive the next failure. Pure. */
+import type { DatabaseObservation, RedundancyObservation } from '../../observation.ts';
+import { holds, silentNodes, type Deployment, type Node, type Pod } from './kinds.ts';
+import { sharedNodes } from './placement.ts';
+import { podProblem } from './pod-problem.ts';
+
+export interface RedundancyInput {
+  readonly database: DatabaseObservation;
+  /** One ready pod of each is enough for the application to be ready. */
+  readonly deployments: Readonly<Record<'router' | 'ledger', Deployment | undefined>>;
+  /** Of the application, of any part. */
+  readonly pods: readonly Pod[];
+  readonly nodes: readonly Node[];
+}
+
+export function observeRedundancy(input: RedundancyInput): RedundancyObservation {
+  const { database, pods, nodes } = input;
+  return {
+    degraded: [...degradedDatabase(database), ...degraded('router', input), ...degraded('ledger', input)],
+    sharedNodes: sharedNodes(pods, nodes),
+  };
+}
+
+function degradedDatabase({ members = [] }: DatabaseObservation): string[] {
+  const down = members.filter(({ state }) => state !== 'ready');
+  if (members.length < 2 || down.length === 0) return [];
+  const causes = down.map(({ id, state, problem = state }) => `${id}: ${problem}`);
+  return [
+    `database: ${members.length - down.length} of ${members.length} servers are ready (${causes.join('; ')})`,
+  ];
+}
+
+function degraded(part: 'router' | 'ledger', { deployments, pods, nodes }: RedundancyInput): string[] {
+  const { spec: { replicas = 0 } = {}, status: { availableReplicas = 0 } = {} } = deployments[part] ?? {};
+  if (replicas < 2 || availableReplicas >= replicas) return [];
+  const silent = silentNodes(nodes);
+  const causes = pods
+    .filter((pod) => pod.metadata.labels?.['app.kubernetes.io/name'] === part && !holds(pod, 'Ready'))
+    .map((pod) => `${pod.metadata.name}: ${podProblem(pod, silent)?.text ?? 'not ready'}`)
+    .toSorted();
+  const why = causes.length === 0 ? '' : ` (${causes.join('; ')})`;
+  return [`${part}: ${availableReplicas} of ${replicas} pods are ready${why}`];
+}

@@ -1,0 +1,44 @@
+/** Why an instance that was ready is not any more. The kubelet records only that its probe fails. Pure. */
+import { PORTS, SERVICE_LABEL } from '../objects/names.ts';
+import { holds, type ContainerSpec, type Pod } from './kinds.ts';
+
+export interface ReadinessProbe {
+  readonly host: string;
+  readonly port: number;
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+  /** In ms. */
+  readonly timeout: number;
+}
+
+/** The probe that a service's running container fails; undefined for any other pod. */
+export function failingProbe(pod: Pod): ReadinessProbe | undefined {
+  const container = ownContainer(pod);
+  const { httpGet, timeoutSeconds = 1 } = container?.readinessProbe ?? {};
+  if (httpGet === undefined || !isUnready(pod, container?.name)) return undefined;
+  const headers = Object.fromEntries((httpGet.httpHeaders ?? []).map(({ name, value }) => [name, value]));
+  const host = pod.status?.podIP ?? '';
+  return { host, port: PORTS.service, path: httpGet.path, headers, timeout: timeoutSeconds * 1000 };
+}
+
+function ownContainer({ metadata, spec }: Pod): ContainerSpec | undefined {
+  return spec.containers?.find(({ name }) => name === metadata.labels?.[SERVICE_LABEL]);
+}
+
+function isUnready(pod: Pod, container: string | undefined): boolean {
+  const { started, ready } = pod.status?.containerStatuses?.find(({ name }) => name === container) ?? {};
+  const isStaying = pod.metadata.deletionTimestamp === undefined && pod.status?.podIP !== undefined;
+  return isStaying && started === true && ready === false && !holds(pod, 'Ready');
+}
+
+/** @param probed what the controller's own requests have found, by pod */
+export function readinessProblem(
+  pod: Pod,
+  probed: ReadonlyMap<string, string> | undefined,
+): string | undefined {
+  const probe = failingProbe(pod);
+  if (probe === undefined) return undefined;
+  return (
+    probed?.get(pod.metadata.name) ?? `${probe.path} does not answer 2xx within ${probe.timeout / 1000} s`
+  );
+}

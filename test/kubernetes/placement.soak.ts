@@ -1,0 +1,116 @@
+/** On nodes without zone labels, pods are spread by node, and the App reports what shares a node or is missing. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { AppFolder } from '../support/app-folder.ts';
+import { isReady, type Community } from './support/community.ts';
+import { startHoldfast, type Holdfast } from './support/holdfast.ts';
+import { killIn } from './support/pod-processes.ts';
+import { onCluster } from './support/shop-folder.ts';
+import { BY_HEADER, NOTES, says, smallApp, warnsOfLostSessions } from './support/small-app.ts';
+
+describe('an application on three nodes without zones', () => {
+  const resources = new AsyncDisposableStack();
+  let holdfast: Holdfast;
+  let app: Community;
+  let folder: AppFolder;
+  const nodesOf = async (part: string): Promise<string[]> =>
+    (await app.pods(part)).filter(isReady).map(({ spec }) => spec.nodeName ?? '');
+  const cordon = (verb: 'cordon' | 'uncordon'): Promise<string> =>
+    holdfast.cluster.kubectl([verb, 'node1', 'node2']);
+  const release = async (number: number): Promise<void> => {
+    await app.apply(({ services }) =>
+      Object.assign(services.login, { env: { RELEASE: { value: String(number) } } }),
+    );
+    await app.quiet();
+  };
+
+  before(async () => {
+    holdfast = resources.use(await startHoldfast({ nodes: 3 }));
+    resources.defer(async () => void (await cordon('uncordon')));
+    // By their requests alone the scheduler would put all pods on the third node.
+    const ballast = resources.use(await holdfast.namespace('ballast'));
+    const securityContext = {
+      runAsNonRoot: true,
+      allowPrivilegeEscalation: false,
+      capabilities: { drop: ['ALL'] },
+      seccompProfile: { type: 'RuntimeDefault' },
+    };
+    const container = {
+      name: 'none',
+      image: 'localhost/absent',
+      securityContext,
+      resources: { requests: { cpu: '700m' } },
+    };
+    for (const nodeName of ['node1', 'node2']) {
+      const spec = { nodeName, terminationGracePeriodSeconds: 0, containers: [container] };
+      const pod = {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { namespace: ballast.name, name: nodeName },
+        spec,
+      };
+      await holdfast.client.create(pod);
+    }
+    const login = { ...NOTES, stateful: { ...BY_HEADER, handoff: true } };
+    app = resources.use(await smallApp(holdfast, 'placement', { services: { login } }));
+    const file = 'name: community\nservices: { login: { image: notes } }\n';
+    folder = resources.use(
+      await AppFolder.create(file, { env: { KUBECONFIG: holdfast.cluster.kubeconfig } }),
+    );
+  });
+  after(() => resources.disposeAsync());
+
+  it('has its pods on different nodes, after the installation and after each release', async () => {
+    await app.quiet();
+    for (const part of ['login', 'router']) assert.equal(new Set(await nodesOf(part)).size, 2, part);
+    for (const number of [1, 2]) {
+      await release(number);
+      assert.equal(new Set(await nodesOf('login')).size, 2);
+    }
+    await says(app, 'SpreadOverNodes', 'True');
+  });
+
+  it('runs on one node, and warns in a condition, status and doctor once there are others', async () => {
+    await cordon('cordon');
+    await release(3);
+    assert.deepEqual(await nodesOf('login'), ['node3', 'node3']);
+    await says(app, 'SpreadOverNodes', 'True');
+    await cordon('uncordon');
+    const warning = /login: all 2 pods run on node node3/;
+    await says(app, 'SpreadOverNodes', 'False', warning);
+    await says(app, 'Ready', 'True', warning);
+    for (const verb of ['status', 'doctor'])
+      assert.match((await onCluster(folder, app.namespace, [verb])).stdout, warning);
+  });
+
+  it('warns when both owners of sessions die, and their successors are spread', async () => {
+    const removed = (await app.pods('login')).map(({ metadata }) => metadata);
+    await Promise.all((await app.pods('login')).map((pod) => killIn(pod, 'notes.ts')));
+    await warnsOfLostSessions(app);
+    for (const pod of removed)
+      await holdfast.client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
+    await app.quiet();
+    assert.equal(new Set(await nodesOf('login')).size, 2);
+    await says(app, 'SpreadOverNodes', 'True');
+  });
+
+  it('counts and names a database server whose node has died', async () => {
+    await app.apply(
+      (spec) => (spec.database = { topology: 'replication', instances: 3, memory: '32Mi', storage: '1Gi' }),
+    );
+    await app.ready();
+    await says(app, 'FullyReplicated', 'True');
+    await says(app, 'DatabaseRedundant', 'True');
+    assert.equal(new Set(await nodesOf('database')).size, 3);
+    const { name } =
+      /If (?<name>\S+) failed/.exec((await app.condition('DatabaseRedundant'))?.message ?? '')?.groups ?? {};
+    const node =
+      (await app.readyPod('database', ({ metadata }) => metadata.name === name)).spec.nodeName ?? '';
+    await holdfast.cluster.killNode(Number(node.at(-1)));
+    resources.defer(() => holdfast.cluster.reviveNode(Number(node.at(-1))));
+    const dead = new RegExp(`2 of 3 servers are ready \\(${name}: node ${node} does not answer`);
+    await says(app, 'FullyReplicated', 'False', dead);
+    await says(app, 'Ready', 'True', dead);
+  });
+});
