@@ -308,10 +308,17 @@ export class AgentMember {
   async state(): Promise<MemberState> {
     const { topology: wanted, members } = this.#parts.membership;
     const state = await this.#member.state();
-    const warnings = [...this.#disk.warnings, ...this.#tables.warnings, ...this.#members.warnings];
+    // A member without a server waits for the others, so that it can't ask them is its problem.
+    const peers = this.#members.warnings;
+    const cause = state.role === 'down' ? peers[0] : undefined;
+    const warnings = [
+      ...this.#disk.warnings,
+      ...this.#tables.warnings,
+      ...peers.filter((one) => one !== cause),
+    ];
     return {
       ...state,
-      problem: state.problem ?? this.#unshared.problem,
+      problem: state.problem ?? this.#unshared.problem ?? cause,
       warnings: warnings.length === 0 ? undefined : warnings,
       topology: this.#topology,
       wanted,
