@@ -180,7 +180,7 @@ export class Simulation {
   async settle(): Promise<void> {
     await this.#rest();
     // Deadlines pass within a few ticks here, but the controller gives a release its real time with the database.
-    const overdue = (this.api.all('Deployment') as readonly Deployment[]).filter(
+    const overdue = (this.api.all('Deployment') as readonly (Manifest & Deployment)[]).filter(
       (one) => conditionOf(one, 'Progressing')?.status === 'False',
     );
     if (overdue.length === 0) return;
