@@ -41,8 +41,9 @@ async function machineFindings(options: CommonOptions, context: VerbContext): Pr
   ];
 }
 
-function renderFinding({ check, ok, found, remedy }: Finding, paint: Paint): string {
-  const mark = ok ? paint('green', '✔') : paint('red', '✘');
+function renderFinding({ check, ok, warning, found, remedy }: Finding, paint: Paint): string {
+  const passed = warning === true ? paint('yellow', '!') : paint('green', '✔');
+  const mark = ok ? passed : paint('red', '✘');
   const help = remedy === undefined ? '' : `\n    ${paint('bold', remedy)}`;
   return `${mark} ${check.padEnd(20)} ${found}${help}`;
 }

@@ -2,6 +2,8 @@
 export interface Finding {
   readonly check: string;
   readonly ok: boolean;
+  /** It deserves attention, and does not fail the command. */
+  readonly warning?: boolean;
   readonly found: string;
   /** What to do about it. */
   readonly remedy?: string;
@@ -9,5 +11,5 @@ export interface Finding {
 
 /** It does not fail `doctor`, because the application may want Holdfast's values. */
 export function dotenvFinding(clash: string): Finding {
-  return { check: '.env', ok: true, found: `warning: ${clash}` };
+  return { check: '.env', ok: true, warning: true, found: clash };
 }

@@ -7,7 +7,8 @@
  * would need DROP to replace one. They lose the privilege with the table, which they could otherwise create again.
  *
  * A service may read the ledger's tables and submit entries, and must not change them. MariaDB can't take a table out of a grant
- * on a whole database. So where the ledger's tables exist, services may write only table by table.
+ * on a whole database. So where the ledger's tables exist, services may write only table by table, and not through a view of
+ * the ledger, which would have the privileges of its definer.
  */
 import { itemTable, ledgerTables } from '../ledger/table-names.ts';
 import {
@@ -58,11 +59,18 @@ function body(database: string): string {
   return `BEGIN
     DECLARE logs BOOLEAN DEFAULT @@SESSION.sql_log_bin;
     DECLARE writes CHAR DEFAULT IF(EXISTS (SELECT 1 FROM ${tables} AND ${isLedger}), 'N', 'Y');
+    DECLARE views TEXT;
     DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET SESSION sql_log_bin = logs; RESIGNAL; END;
     SET SESSION sql_log_bin = 0;
+    IF writes = 'N' THEN
+      SET views = (SELECT GROUP_CONCAT(HEX(TABLE_NAME)) FROM information_schema.VIEWS
+        WHERE TABLE_SCHEMA = ${name} AND INSTR(VIEW_DEFINITION, 'holdfast_ledger_') > 0);
+    END IF;
     DELETE given FROM mysql.tables_priv given JOIN (${gone}) gone ON gone.name = given.Table_name WHERE ${given};
     INSERT INTO mysql.tables_priv (Host, Db, User, Table_name, Table_priv, Column_priv)
-      SELECT Host, ${name}, User, TABLE_NAME, IF(${isLedger}, 'Select', 'Insert,Update,Delete,Create,Create View'),
+      SELECT Host, ${name}, User, TABLE_NAME,
+        CASE WHEN ${isLedger} THEN 'Select' WHEN FIND_IN_SET(HEX(TABLE_NAME), views) THEN 'Create,Create View'
+          ELSE 'Insert,Update,Delete,Create,Create View' END,
         IF(BINARY TABLE_NAME = '${itemTable}', 'Insert', '')
       FROM mysql.global_priv JOIN ${tables} AND ${isService}
       ON DUPLICATE KEY UPDATE Table_priv = VALUES(Table_priv), Column_priv = VALUES(Column_priv);

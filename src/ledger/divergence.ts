@@ -10,10 +10,15 @@ export interface Divergence {
   readonly has: number;
   /** The time of the last entry in the database. */
   readonly time?: string | undefined;
+  /** Its tables contradict each other, so there is no state that it could continue from. */
+  readonly isDamaged: boolean;
 }
 
 /** The database does not have the log that it had. Only an operator can decide what follows. */
 export class LogChanged extends OperationError {}
+
+export const REPAIR =
+  "repair the log's rows in the tables holdfast_ledger_*, which contradict each other, or delete all of them";
 
 export function whatChanged({ log, had, has }: Divergence): string {
   const what =
@@ -34,8 +39,11 @@ export function lostReceipts({ had, has, time }: Divergence): string {
 /** @param place where the checkpoint of the first log is kept */
 export function haltReason(first: Divergence, others: number, place: string): string {
   const more = others === 0 ? '' : ` The same holds for ${counted(others, 'other log')}.`;
+  const otherwise = first.isDamaged
+    ? `Or ${REPAIR}, and then`
+    : `Or give up what is missing (${lostReceipts(first)}), and`;
   return (
     `${whatChanged(first)}.${more} Nothing is appended or signed. Bring back the database that has the entries. ` +
-    `Or continue without them under a new origin (${lostReceipts(first)}): run \`holdfast ledger new-origin\`, or remove ${place}`
+    `${otherwise} continue under a new origin: run \`holdfast ledger new-origin\`, or remove ${place}`
   );
 }

@@ -37,6 +37,7 @@ class Installation {
     },
     proofs: () => sampleProofs(sampleEntries(this.payloads)),
     isSound: () => Promise.resolve(true),
+    endsAtHead: () => Promise.resolve(true),
   } as unknown as LogReader;
 
   guard(): LogGuard {

@@ -14,9 +14,9 @@ import { OperationError } from '../app/failure.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import { parseCheckpoint, signCheckpoint, verifierKey, type Checkpoint } from './checkpoint.ts';
 import { haltReason, LogChanged, type Divergence } from './divergence.ts';
-import { continues, rootWithin, type TreeHead } from './log-comparison.ts';
-import type { LogHead, LogReader } from './log-reader.ts';
-import { EMPTY_TREE, isSameTree, isWellFormed, treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
+import { compareLog, rootWithin, type TreeHead } from './log-comparison.ts';
+import type { LogReader } from './log-reader.ts';
+import { EMPTY_TREE, isSameTree, treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
 import { newOrigin } from './origin.ts';
 
 /** The first check of a process recomputes this many of the last entries, of all logs together. */
@@ -178,32 +178,35 @@ export class LogGuard {
     // The store is read first, so that it can't be ahead of the heads because another process is still committing.
     const notes = await this.#store.load();
     const heads = new Map((await reader.heads()).map((head) => [head.log, head]));
-    const recent = this.#hasChecked ? 0 : RECENT / notes.size;
+    const names = new Set([...notes.keys(), ...heads.keys()]);
+    const recent = this.#hasChecked ? 0 : RECENT / names.size;
     const diverged: Divergence[] = [];
     const logs = new Map<string, Guarded>();
-    for (const [log, note] of notes) {
-      const kept = checkpointIn(note, this.#store.placeOf(log));
-      const [head, earlier] = [heads.get(log), this.#earlierStates(log, kept)];
-      if (head !== undefined && (await continues(head, earlier, { reader, recent })))
-        logs.set(log, { tree: head.tree, origin: kept.origin, kept: { note, size: kept.size } });
-      else diverged.push(divergence(log, earlier, head));
+    for (const log of names) {
+      const { tree = EMPTY_TREE, time } = heads.get(log) ?? {};
+      const { guarded, earlier } = this.#known(log, notes.get(log), logs.size);
+      const verdict = await compareLog(log, heads.get(log), earlier, { reader, recent });
+      logs.set(log, { ...guarded, tree });
+      const had = earlier.at(-1)?.size ?? tree.size;
+      if (verdict !== 'continues')
+        diverged.push({ log, had, has: tree.size, time, isDamaged: verdict === 'damaged' });
     }
-    for (const head of heads.values())
-      if (!notes.has(head.log) && !isWellFormed(head.tree)) diverged.push(divergence(head.log, [head], head));
-    if (diverged.length === 0) this.#adopt(logs, heads);
+    if (diverged.length === 0) this.#adopt(logs);
     return diverged;
   }
 
-  /** This process may have acknowledged more than it could store. That counts unless the log has a new origin by now. */
-  #earlierStates(log: string, kept: Checkpoint): TreeHead[] {
-    const { origin, tree = EMPTY_TREE } = this.#logs.get(log) ?? {};
+  /** What is known of a log outside the database. Its earlier states are in the order of their sizes. */
+  #known(log: string, note: string | undefined, others: number): { guarded: Guarded; earlier: TreeHead[] } {
+    if (note === undefined) return { guarded: this.#unsigned(log, others), earlier: [] };
+    const kept = checkpointIn(note, this.#store.placeOf(log));
+    const guarded = { tree: EMPTY_TREE, origin: kept.origin, kept: { note, size: kept.size } };
+    // This process may have acknowledged more than it could store. That counts unless the log has a new origin by now.
+    const { origin, tree } = this.#logs.get(log) ?? guarded;
     const isAhead = origin === kept.origin && tree.size > kept.size;
-    return isAhead ? [kept, { size: tree.size, root: treeRoot(tree) }] : [kept];
+    return { guarded, earlier: isAhead ? [kept, { size: tree.size, root: treeRoot(tree) }] : [kept] };
   }
 
-  #adopt(logs: Map<string, Guarded>, heads: ReadonlyMap<string, LogHead>): void {
-    for (const [log, { tree }] of heads)
-      if (!logs.has(log)) logs.set(log, { ...this.#unsigned(log, logs.size), tree });
+  #adopt(logs: Map<string, Guarded>): void {
     this.#logs = logs;
     this.#unsaved.clear();
     for (const [log, { tree, kept }] of logs) if (tree.size !== kept?.size) this.#unsaved.add(log);
@@ -221,14 +224,6 @@ export class LogGuard {
     this.#turn = result.catch(() => undefined);
     return result;
   }
-}
-
-function divergence(
-  log: string,
-  earlier: readonly { readonly size: number }[],
-  head: LogHead | undefined,
-): Divergence {
-  return { log, had: Math.max(...earlier.map(({ size }) => size)), has: head?.size ?? 0, time: head?.time };
 }
 
 /** @throws LogChanged, because nothing can be proved about a log whose checkpoint is damaged */

@@ -15,23 +15,38 @@ export interface Comparison {
   readonly recent: number;
 }
 
-/** Whether the log in the database starts with each of the earlier states, and has the entries that its head claims. */
-export async function continues(
-  head: LogHead,
+/** `changed` is a log that is intact in itself and has another history. In a `damaged` one the tables contradict each other. */
+export type Verdict = 'continues' | 'changed' | 'damaged';
+
+/** Compares a log in the database with its earlier states, of which it has to start with each. */
+export async function compareLog(
+  log: string,
+  head: LogHead | undefined,
   earlier: readonly TreeHead[],
   { reader, recent }: Comparison,
-): Promise<boolean> {
-  if (!isWellFormed(head.tree) || earlier.some(({ size }) => size > head.size)) return false;
-  const proofs = reader.proofs(head.log);
+): Promise<Verdict> {
+  if (!(await reader.endsAtHead(log))) return 'damaged';
+  if (head === undefined) return 'changed';
+  const proofs = reader.proofs(log);
   try {
-    for (const { size, root } of earlier)
-      if ((await rootWithin(head.tree, size, proofs))?.equals(root) !== true) return false;
-    if (!(await proofs.root(head.size)).equals(rootOfHead(head))) return false;
-    return recent === 0 || (await reader.isSound(head.log, head.size, recent));
+    if (!isWellFormed(head.tree) || !(await proofs.root(head.size)).equals(rootOfHead(head)))
+      return 'damaged';
+    if (recent > 0 && !(await reader.isSound(log, head.size, recent))) return 'damaged';
+    return (await startsWith(head.tree, earlier, proofs)) ? 'continues' : 'changed';
   } catch (error) {
-    if (error instanceof LogIncomplete) return false;
+    if (error instanceof LogIncomplete) return 'damaged';
     throw error;
   }
+}
+
+async function startsWith(
+  tree: GrowingTree,
+  earlier: readonly TreeHead[],
+  proofs: ProofMaker,
+): Promise<boolean> {
+  for (const { size, root } of earlier)
+    if (size > tree.size || (await rootWithin(tree, size, proofs))?.equals(root) !== true) return false;
+  return true;
 }
 
 /** The root of the first `size` leaves of a tree, or undefined when the database can't prove one. @throws LogIncomplete */

@@ -37,6 +37,9 @@ const NOT_ALLOWED = new Set([
   'ER_SPECIFIC_ACCESS_DENIED_ERROR',
 ]);
 
+/** A row beyond the head is not part of the log, whoever has inserted it. */
+const SIZE = `SELECT size FROM ${headTable} WHERE log = ?`;
+
 const columns = 'e.seq, e.time, i.entry_key, i.payload, e.salt, e.payload_hash';
 
 export interface LogHead {
@@ -98,12 +101,19 @@ export class LogReader {
     return (await this.heads([log]))[0];
   }
 
+  /** Whether the last entry of a log is the one that its head names. A log without a head must have no entries. */
+  async endsAtHead(log: string): Promise<boolean> {
+    const last = `SELECT MAX(seq) FROM ${entryTable} WHERE log = ?`;
+    const [row] = await this.#rows(`SELECT (${last}) <=> (${SIZE}) AS is_same`, [log, log]);
+    return row?.['is_same'] === 1;
+  }
+
   /** At most `most` entries from `from` on, in their order. */
   async entries(log: string, from: number, most: number): Promise<Entry[]> {
     const rows = await this.#synced.rows({
       sql: `SELECT ${columns} FROM ${entryTable} e STRAIGHT_JOIN ${itemTable} i ON i.id = e.item
-       WHERE e.log = ? AND e.seq >= ? ORDER BY e.seq LIMIT ?`,
-      values: [log, from, most],
+       WHERE e.log = ? AND e.seq >= ? AND e.seq <= (${SIZE}) ORDER BY e.seq LIMIT ?`,
+      values: [log, from, log, most],
       reach: (found) => found.slice(-1).map((row) => ({ log, size: Number(row['seq']) })),
     });
     return rows.map(entryOf);
@@ -121,8 +131,9 @@ export class LogReader {
   /** Undefined while nobody has numbered it. */
   async receipt(log: string, key: string): Promise<Receipt | undefined> {
     const [row] = await this.#synced.rows({
-      sql: `SELECT ${columns} FROM ${itemTable} i JOIN ${entryTable} e ON e.item = i.id WHERE i.log = ? AND i.entry_key = ?`,
-      values: [log, key],
+      sql: `SELECT ${columns} FROM ${itemTable} i JOIN ${entryTable} e ON e.item = i.id
+       WHERE i.log = ? AND i.entry_key = ? AND e.seq <= (${SIZE})`,
+      values: [log, key, log],
       reach: (found) => found.map(({ seq }) => ({ log, size: Number(seq) })),
     });
     return row && receiptOf(log, entryOf(row));

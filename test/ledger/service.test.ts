@@ -300,6 +300,20 @@ describe('the ledger', () => {
     assert.equal(verifyConsistency(first, await ledger.consistency('real', 1), publicKey).size, 2);
   });
 
+  it('serves no row that was inserted beyond the head of a log, and halts', async () => {
+    await ledger.append('stray', { key: 'a', payload: '' });
+    await database.query(
+      `INSERT INTO ${itemTable} (log, entry_key, queued, payload) VALUES ('stray', 'b', 0, 'forged')`,
+    );
+    await database.query(`INSERT INTO ${entryTable} VALUES ('stray', 2, LAST_INSERT_ID(), 1, NULL, '')`);
+    assert.equal((await ledger.read('stray')).length, 1);
+    assert.equal((await ask('/logs/stray/receipts/b'))[0], 404);
+    await assert.rejects(ledger.checkpoint('stray'), LedgerRefusedError);
+    assert.match(String((await ledgers.until('one', 'halted')).problem), /contradict each other/);
+    await database.query(`DELETE FROM ${entryTable} WHERE log = 'stray' AND seq = 2`);
+    await ledgers.until('one', 'leading');
+  });
+
   it('adds nothing to a log that was shortened or changed, and says so', async () => {
     for (const key of ['a', 'b', 'c']) await ledger.append('checked', { key, payload: key });
     const file = join(ledgers.folder, 'checkpoints', 'checked.checkpoint');

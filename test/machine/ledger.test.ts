@@ -1,10 +1,12 @@
 /** An application with a ledger on this machine, as its user sees it. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
+import { followTables } from '../../src/database/follow-tables.ts';
 import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';
 import type { Entry, Receipt } from '../../src/ledger/entry.ts';
 import { ledgerTables } from '../../src/ledger/table-names.ts';
@@ -68,17 +70,28 @@ test('the ledger runs beside the application, and is used from the command line'
   const [, url = ''] = /(?:^|\0)LEDGER_URL=([^\0]+)/.exec(environment) ?? [];
   assert.equal((await fetch(`${url}/logs/orders/entries/1`)).status, 200);
   const [, databaseUrl = ''] = /(?:^|\0)DATABASE_URL=([^\0]+)/.exec(environment) ?? [];
+  const migratorUrl = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();
+  const migrator = await createConnection(migratorUrl);
+  await migrator.query(
+    'CREATE VIEW numbered AS SELECT seq, payload FROM holdfast_ledger_item i JOIN holdfast_ledger_entry e ON e.item = i.id',
+  );
+  await migrator.query('CREATE VIEW own_orders AS SELECT id FROM orders');
+  await migrator.end();
+  await followTables(migratorUrl);
   await onlySubmits(databaseUrl, 'a');
   // A server creates its accounts again when it starts. The very first connection must not get more.
   killNow(app.pids()['database'] ?? 0);
   await onlySubmits(databaseUrl, 'b');
-  await continuesUnderNewOrigin(app);
+  await continuesUnderNewOrigin(app, migratorUrl);
 
   await app.edit('ledger: { store: database }\n', '');
   await app.must('up', '--detach');
   await eventually('it has ended', () => app.pids()['ledger'] === undefined);
   await app.must('down');
   await app.requireEnded();
+  // After a restore of the whole folder, a log gets its new origin before anything runs.
+  await app.must('ledger', 'new-origin', 'orders', '--yes');
+  assert.equal(existsSync(`${app.state.root}/ledger/orders.checkpoint`), false);
 });
 
 /** Whoever has the entries, a checkpoint and the public key needs nothing else. */
@@ -110,7 +123,7 @@ async function onlySubmits(url: string, key: string): Promise<void> {
   const service = await firstConnection(url);
   for (const sql of [
     'INSERT INTO orders VALUES (1)',
-    'UPDATE orders SET id = 2',
+    'UPDATE own_orders SET id = 2',
     'DELETE FROM orders',
     `INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES ('own', '${key}', '')`,
     'SELECT e.seq FROM holdfast_ledger_item i JOIN holdfast_ledger_entry e ON e.item = i.id',
@@ -119,6 +132,7 @@ async function onlySubmits(url: string, key: string): Promise<void> {
   for (const sql of [
     ...ledgerTables.map((table) => `DELETE FROM ${table}`),
     "UPDATE holdfast_ledger_item SET payload = 'forged'",
+    "UPDATE numbered SET payload = 'forged'",
     'UPDATE holdfast_ledger_entry SET salt = NULL',
     'UPDATE holdfast_ledger_sequencer SET epoch = epoch + 1',
     "INSERT INTO holdfast_ledger_head VALUES ('forged', 0, 0, 0, '')",
@@ -140,14 +154,14 @@ async function firstConnection(url: string): Promise<Connection> {
 }
 
 /** The database loses the second entry of `orders`, as after a restore. */
-async function continuesUnderNewOrigin(app: AppFolder): Promise<void> {
-  const migrator = await createConnection(
-    (await app.must('database', 'url', '--login', 'migrator')).stdout.trim(),
-  );
+async function continuesUnderNewOrigin(app: AppFolder, migratorUrl: string): Promise<void> {
+  const migrator = await createConnection(migratorUrl);
   const { origin } = parseCheckpoint(await readFile(`${app.path}/checkpoint`, 'utf8'));
   const { root } = parseCheckpoint((await app.must('ledger', 'checkpoint', 'orders', '--size', '1')).stdout);
   await migrator.query("DELETE FROM holdfast_ledger_entry WHERE log = 'orders' AND seq = 2");
   await migrator.query("DELETE FROM holdfast_ledger_item WHERE entry_key = 'second'");
+  const damaged = await app.run(['ledger', 'new-origin', '--yes']);
+  assert.deepEqual([damaged.code, /contradict each other/.test(damaged.stderr)], [2, true], damaged.stderr);
   await migrator.query("UPDATE holdfast_ledger_head SET size = 1, frontier = ? WHERE log = 'orders'", [root]);
   await migrator.end();
 

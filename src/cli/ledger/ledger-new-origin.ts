@@ -2,8 +2,10 @@
 import { OperationError, UserError } from '../../app/failure.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { parseCheckpoint } from '../../ledger/checkpoint.ts';
-import { lostReceipts, whatChanged, type Divergence } from '../../ledger/divergence.ts';
+import type { Ledger } from '../../ledger/client/ledger.ts';
+import { lostReceipts, REPAIR, whatChanged, type Divergence } from '../../ledger/divergence.ts';
 import { checkpointsOf, ledgerOf } from './ledger-place.ts';
+import { asUserError } from './ledger.ts';
 import { print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
@@ -29,23 +31,53 @@ export async function ledgerNewOrigin(
     throw new UserError(
       'this needs the kept checkpoints, which LEDGER_URL does not lead to: add --app or --context',
     );
-  const ledger = await ledgerOf(options, context);
-  const endings = await endingsOf(named, await ledger.check(), store);
+  const ledger = await runningLedger(named, options, context);
+  const check = async (): Promise<Divergence[]> => (await ledger?.check().catch(asUserError)) ?? [];
+  const endings = await endingsOf(named, await check(), store);
   const say = (text: string): void => print(context, text, options.json === true ? 'stderr' : 'stdout');
   for (const ending of endings) say(describe(ending));
   if (options.yes !== true)
     throw new UserError(
       'nothing was changed. Under a new origin a log has a new public key, and the numbers of lost receipts are used again. To go on, add --yes',
     );
-  const removals = endings.map(({ log, checkpoint }) => ({ log, before: checkpoint, after: undefined }));
-  if (!(await store.replace(removals)))
-    throw new OperationError('a log has grown meanwhile, and nothing was changed; run the command again');
-  const remaining = await ledger.check();
+  await removeCheckpoints(endings, store);
+  const remaining = await check();
+  await requireNewOrigins(endings, store);
   for (const { log } of endings)
     say(`The log ${log} continues under a new origin; \`holdfast ledger key ${log}\` prints its key.`);
   for (const divergence of remaining) say(`The ledger stays halted: ${whatChanged(divergence)}.`);
   if (options.json === true) printJson(context, { logs: endings, remaining });
   return 0;
+}
+
+/** After a snapshot was restored, logs are named before `up`, which would already append under their old origins. */
+async function runningLedger(
+  named: readonly string[],
+  options: CommonOptions,
+  context: VerbContext,
+): Promise<Ledger | undefined> {
+  return ledgerOf(options, context).catch((error: unknown) => {
+    if (named.length > 0 && error instanceof UserError) return undefined;
+    throw error;
+  });
+}
+
+async function removeCheckpoints(endings: readonly Ending[], store: CheckpointStore): Promise<void> {
+  const removals = endings.map(({ log, checkpoint }) => ({ log, before: checkpoint, after: undefined }));
+  if (!(await store.replace(removals)))
+    throw new OperationError('a log has grown meanwhile, and nothing was changed; run the command again');
+}
+
+/** A folder has no lock, so the ledger may have saved a checkpoint just as it was removed. */
+async function requireNewOrigins(endings: readonly Ending[], store: CheckpointStore): Promise<void> {
+  const notes = await store.load();
+  const kept = endings.find(({ log, checkpoint }) =>
+    notes.get(log)?.startsWith(`${parseCheckpoint(checkpoint).origin}\n`),
+  );
+  if (kept !== undefined)
+    throw new OperationError(
+      `the log ${kept.log} has grown meanwhile and kept its origin; run the command again for it`,
+    );
 }
 
 async function endingsOf(
@@ -58,9 +90,11 @@ async function endingsOf(
     throw new UserError('every log continues its checkpoint. To give one a new origin all the same, name it');
   const notes = await store.load();
   return logs.map((log) => {
-    const checkpoint = notes.get(log);
+    const [checkpoint, divergence] = [notes.get(log), diverged.find((one) => one.log === log)];
+    if (divergence?.isDamaged === true)
+      throw new UserError(`${whatChanged(divergence)}. Nothing was changed; first ${REPAIR}`);
     if (checkpoint === undefined) throw new UserError(`there is no log ${log} with a checkpoint`);
-    return { log, checkpoint, divergence: diverged.find((one) => one.log === log) };
+    return { log, checkpoint, divergence };
   });
 }
 

@@ -88,7 +88,7 @@ export class LedgerRoutes {
       case 'GET receipts/*':
         return this.#receipt(log, about, numberIn(query, 'wait') ?? 0);
       case 'GET checkpoint':
-        return this.#signed(log, query, (view) => this.#prover.checkpoint(view));
+        return this.#signed(log, query, (view) => this.#prover.checkedCheckpoint(view));
       case 'GET proof':
         return this.#signed(log, query, (view) => this.#prover.inclusion(view, numberIn(query, 'seq')));
       case 'GET consistency':

@@ -42,8 +42,15 @@ export class Prover {
     return this.#viewOf(log, wanted);
   }
 
-  /** @throws Refused, LogChanged */
-  async checkpoint({ log, size }: LogView): Promise<string> {
+  /** `verify` reads only as far as a checkpoint goes, so rows beyond the head are looked for here. @throws Refused, LogChanged */
+  async checkedCheckpoint(view: LogView): Promise<string> {
+    if (await this.#reader.endsAtHead(view.log)) return this.#checkpoint(view);
+    throw new LogChanged(
+      `the entries of the log ${view.log} do not end where its head says: the log was changed`,
+    );
+  }
+
+  async #checkpoint({ log, size }: LogView): Promise<string> {
     const note = await this.#guard.sign(log, size, this.#reader);
     if (note !== undefined) return note;
     throw new Refused(
@@ -60,7 +67,7 @@ export class Prover {
     const [[entry], path, checkpoint] = await Promise.all([
       this.#reader.entries(log, seq, 1),
       proofs.inclusion(seq - 1, size),
-      this.checkpoint(view),
+      this.#checkpoint(view),
     ]);
     const { root } = parseCheckpoint(checkpoint);
     if (entry === undefined || !isIncluded({ leaf: entryLeaf(entry), index: seq - 1, size, root, path }))
@@ -75,7 +82,7 @@ export class Prover {
       throw new Refused(404, `the log ${log} has no ${earlier} entries among its first ${size}`);
     const [path, checkpoint, root] = await Promise.all([
       proofs.consistency(earlier, size),
-      this.checkpoint(view),
+      this.#checkpoint(view),
       rootWithin(tree, earlier, proofs),
     ]);
     if (root === undefined)

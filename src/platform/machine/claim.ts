@@ -29,8 +29,9 @@ export async function claimStateFolder(state: StateFolder): Promise<void> {
 
 /** Whether the folder that this one was copied from is still on this machine. Otherwise the copy may be its successor. */
 async function hasOriginal(state: StateFolder): Promise<boolean> {
-  const sockets = (await notedIdentity(state))?.sockets ?? state.sockets;
-  return sockets !== state.sockets && existsSync(sockets);
+  const { root, sockets = state.sockets } = (await notedIdentity(state)) ?? {};
+  const original = root ?? sockets;
+  return ![state.root, state.sockets].includes(original) && existsSync(original);
 }
 
 /** Both installations have the ledger's key, so under the same origins they would sign two histories of each log. */

@@ -17,6 +17,8 @@ const identitySchema = z.object({
   boot: z.string(),
   /** Where its Unix sockets are. */
   sockets: z.string(),
+  /** Where the folder was when it was last used. Versions before 0.3.0 did not note it. */
+  root: z.string().optional(),
 });
 
 export type StateIdentity = z.infer<typeof identitySchema>;
@@ -69,7 +71,13 @@ export async function refuseLinkedCopy(state: StateFolder): Promise<void> {
 
 async function seenIdentity(state: StateFolder): Promise<StateIdentity> {
   const { dev, ino } = await stat(state.root, { bigint: true });
-  return { device: String(dev), inode: String(ino), boot: bootId(), sockets: state.sockets };
+  return {
+    device: String(dev),
+    inode: String(ino),
+    boot: bootId(),
+    sockets: state.sockets,
+    root: state.root,
+  };
 }
 
 function identityFile(state: StateFolder): string {

@@ -4,6 +4,8 @@ import type { KubeClient } from '../api/kube-client.ts';
 export interface ClusterFinding {
   readonly check: string;
   readonly ok: boolean;
+  /** It deserves attention, and does not fail the command. */
+  readonly warning?: boolean;
   readonly found: string;
   /** What to do about it, as a command where there is one. */
   readonly remedy?: string;

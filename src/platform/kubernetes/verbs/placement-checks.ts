@@ -34,6 +34,6 @@ async function finding(
   if (groups.length === 0) return undefined;
   const { items: nodes } = await client.list<Node>(RESOURCE_TYPES.Node);
   const warnings = groups.flatMap((pods) => sharedNodes(pods, nodes) ?? []);
-  if (warnings.length > 0) return { check, ok: false, found: warnings.join('\n') };
+  if (warnings.length > 0) return { check, ok: true, warning: true, found: warnings.join('\n') };
   return { check, ok: true, found: 'as spread as the nodes allow' };
 }
