@@ -38,6 +38,7 @@ async function erasesWithoutLogging(database: ReplicatedDatabase, primary: strin
   await makeTables(migrator);
   await migrator.query("INSERT INTO holdfast_ledger_item VALUES (1, 'people', 'a', 0, ?)", [payload]);
   await migrator.query("INSERT INTO holdfast_ledger_entry VALUES ('people', 1, 1, 1, ?, '')", [salt]);
+  await migrator.query("INSERT INTO holdfast_ledger_head VALUES ('people', 1, 1, 1, '')");
   await migrator.end();
   const copiesOnceItIs = async (expected: string | null): Promise<number[]> => {
     const counts = [];

@@ -5,6 +5,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { get, type IncomingMessage } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { after, before, describe, it } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
 import {
@@ -260,7 +261,9 @@ describe('the ledger', () => {
     const answer = ask('/logs/late/entries', { key: 'a', payload: '' }, ledgers.url('late'));
     // What it answers after that comes behind it.
     await ledgers.until('late', 'away');
-    const proxy = createServer((client) => client.pipe(connect(server.port, '127.0.0.1')).pipe(client));
+    const proxy = createServer((client) =>
+      pipeline(client, connect(server.port, '127.0.0.1'), client, () => undefined),
+    );
     proxy.listen(port, '127.0.0.1');
     const [status, body] = await answer;
     assert.deepEqual([status, /another process of the ledger works/.test(JSON.stringify(body))], [503, true]);

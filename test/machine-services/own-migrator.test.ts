@@ -96,7 +96,8 @@ test('a framework that migrates by itself', async (t) => {
       assert.equal(up.code, 1);
       assert.match(up.stderr, /node migrate\.mjs: stopped after 1(\.0)? s \(migrations\.timeout\)/);
       assert.deepEqual(app.pids(), before);
-      await app.edit(', timeout: 1s', '');
+      // `up` runs the command once more, so it may hang again, and a limit has to stay.
+      await app.edit('timeout: 1s', 'timeout: 30s');
       await app.edit('grey', 'green');
       await app.must('migrate', 'run');
     },
