@@ -1,7 +1,7 @@
 /** Work that goes on side by side, in its order, with so many at once. */
 
 export interface Lanes {
-  /** So many pieces of work are always under way. */
+  /** So many pieces of work are always under way. It may be raised while they run. */
   readonly least: number;
   /** @default least */
   readonly most?: number;
@@ -12,13 +12,13 @@ export interface Lanes {
 /** Calls `done` with each result as it comes. The first rejection is passed on, and nothing new is begun after it. */
 export async function inLanes<Work, Result>(
   all: readonly Work[],
-  { least, most = least, untilRoom }: Lanes,
+  lanes: Lanes,
   run: (work: Work) => Promise<Result>,
   done: (result: Result) => void,
 ): Promise<void> {
   const underWay = new Set<Promise<void>>();
   for (const work of all) {
-    if (underWay.size >= least) await untilTurn();
+    if (underWay.size >= lanes.least) await untilTurn();
     const running: Promise<void> = run(work).then((result) => {
       underWay.delete(running);
       done(result);
@@ -29,11 +29,11 @@ export async function inLanes<Work, Result>(
 
   async function untilTurn(): Promise<void> {
     const over = new AbortController();
-    const room = untilRoom?.(over.signal).then(() => true);
+    const room = lanes.untilRoom?.(over.signal).then(() => true);
     room?.catch(() => undefined);
     try {
-      while (underWay.size >= least) {
-        const extra = room === undefined || underWay.size >= most ? [] : [room];
+      while (underWay.size >= lanes.least) {
+        const extra = room === undefined || underWay.size >= (lanes.most ?? lanes.least) ? [] : [room];
         if ((await Promise.race([...underWay, ...extra])) === true) return;
       }
     } finally {
