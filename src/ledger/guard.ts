@@ -10,7 +10,7 @@
  */
 import type { KeyObject } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
+import { messageOf, OperationError } from '../app/failure.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import { parseCheckpoint, signCheckpoint, verifierKey, type Checkpoint } from './checkpoint.ts';
 import { haltReason, LogChanged, type Divergence } from './divergence.ts';
@@ -165,7 +165,7 @@ export class LogGuard {
     if (changes.length === 0) return;
     const isStored = await this.#store.replace(changes).catch((cause: unknown) => {
       for (const { log } of changes) this.#unsaved.add(log);
-      throw new CheckpointNotKept(`the checkpoints can't be stored: ${String(Object(cause).message)}`, {
+      throw new CheckpointNotKept(`the checkpoints can't be stored: ${messageOf(cause)}`, {
         cause,
       });
     });

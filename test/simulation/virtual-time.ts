@@ -42,7 +42,7 @@ const REAL = {
   clearInterval: globalThis.clearInterval,
   delay: timers.setTimeout,
   // It does not need its `this`.
-  // oxlint-disable-next-line unbound-method
+  // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
   limit: AbortSignal.timeout,
   timeOfDay: Date.now,
 };

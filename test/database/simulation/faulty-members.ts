@@ -12,7 +12,7 @@ function replacing<Owner extends object>(owner: Owner, name: keyof Owner, by: Pr
 }
 
 // Called with their own `this`.
-// oxlint-disable-next-line unbound-method
+// oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { change } = LeaseKeeper.prototype;
 
 /** Each with a run from which on it soon shows. */

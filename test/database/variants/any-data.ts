@@ -5,7 +5,7 @@ import type { Position } from '../../../src/database/galera/position.ts';
 const MOST = 1_000_000_000;
 
 // Called with their own `this` below.
-// oxlint-disable-next-line unbound-method
+// oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { position, run } = GaleraServer.prototype;
 
 const turned = ({ uuid, seqno }: Position): Position => ({ uuid, seqno: MOST - seqno });

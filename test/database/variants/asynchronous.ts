@@ -2,7 +2,7 @@
 import { ServerSession } from '../../../src/database/replication/server-session.ts';
 
 // Called with their own `this` below.
-// oxlint-disable-next-line unbound-method
+// oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { rows } = ServerSession.prototype;
 
 ServerSession.prototype.rows = function (sql, values) {

@@ -2,7 +2,7 @@
 import { ElectionDuty } from '../../../src/database/replication/election-duty.ts';
 
 // Called with its own `this` below.
-// oxlint-disable-next-line unbound-method
+// oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { verdictOn } = ElectionDuty.prototype;
 
 export function believeOwnVolume(): void {

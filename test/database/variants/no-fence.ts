@@ -10,7 +10,7 @@ import { ServerSession } from '../../../src/database/replication/server-session.
 const TAKES = 300;
 
 // Called with their own `this` below.
-// oxlint-disable-next-line unbound-method
+// oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { rows, text } = ServerSession.prototype;
 
 Object.defineProperty(LeaseKeeper.prototype, 'validFor', { get: () => Infinity });
