@@ -9,6 +9,7 @@ import { writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
 import { loadApp } from '../../src/app/load.ts';
+import { limitWords } from '../../src/capacity/limit/limit.ts';
 import { nameLimit } from '../../src/capacity/limit/name-limit.ts';
 import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
 import { testedApplication, type TestedApplication } from '../../src/cli/load/tested-application.ts';
@@ -167,6 +168,8 @@ async function testedIn(app: AppFolder): Promise<{ context: VerbContext; tested:
   return { context, tested };
 }
 
+const MOST_STAGES = 10;
+
 /** One path gets more requests than it can bear. */
 async function showsLimit(
   app: AppFolder,
@@ -178,7 +181,12 @@ async function showsLimit(
   const users = perSecond / 10;
   const seen = await withLoad({ ...context, scenario, tested }, async ({ startUsers, tryStage }) => {
     assert.deepEqual(await startUsers(users), []);
-    return tryStage({ users, settle: 300, measure: 1_200 });
+    // Other tests may take the CPUs during a stage. Then `capacity` rightly blames them, and advises measuring again.
+    for (let left = MOST_STAGES; ; left -= 1) {
+      const stage = await tryStage({ users, settle: 300, measure: 1_200 });
+      const found = nameLimit([stage], scenario.target);
+      if (left === 1 || !limitWords(found).advice.startsWith('Measure again')) return stage;
+    }
   });
   assert.equal(nameLimit([seen], scenario.target).kind, limit, JSON.stringify(seen));
 }
