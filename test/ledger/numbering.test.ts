@@ -31,8 +31,9 @@ describe('a batch', () => {
   const applications: Connection[] = [];
 
   before(async () => {
-    // Other servers of the tests never sync.
-    server = await startMariadb(undefined, ['--innodb-flush-method=O_DIRECT']);
+    // Other test servers never sync. InnoDB saves table statistics in the background and syncs while it holds the
+    // dictionary latch, so with a stalled disk that would keep every reader from opening a table.
+    server = await startMariadb(undefined, ['--innodb-flush-method=O_DIRECT', '--innodb-stats-persistent=0']);
     admin = await createConnection(server.url());
     reader = new LogReader(server.url());
   });
@@ -91,11 +92,14 @@ describe('a batch', () => {
     await assert.rejects(open.query(INSERT, [LOG, 'waiting', '']), /Duplicate entry/);
   });
 
-  it('is read by nobody before it is on the disk', async () => {
+  it('is read by nobody before it is on the disk', async (t) => {
     const fresh = new LogReader(server.url());
     assert.deepEqual(await fresh.heads(), []);
     const pid = await readFile(join(server.configuration.paths.data, 'mariadbd.pid'), 'utf8');
-    await using slow = await slowDisk(Number(pid), FOR_EVER);
+    const slow = await slowDisk(Number(pid), FOR_EVER);
+    // A rejected read fails the test while this function still runs, and the next test must not meet a stalled disk.
+    t.after(() => slow[Symbol.asyncDispose]());
+    t.after(() => fresh.close());
     const written = write([waitingFor('slow')]);
     await eventually('the database shows it', async () => {
       const [rows] = await admin.query<RowDataPacket[]>(`SELECT seq FROM ${entryTable}`);
@@ -113,7 +117,6 @@ describe('a batch', () => {
     await slow[Symbol.asyncDispose]();
     await Promise.all([written, ...done]);
     assert.equal(read.length, answers.length);
-    await fresh.close();
   });
 
   it('lets those wait that may come after more than it takes', async () => {
