@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
-import { defined } from '../src/app/defined.ts';
+import { defined } from '../src/base/defined.ts';
 import { connectionOptions } from '../src/database/connection-url.ts';
 import { WriteAddress } from '../test/database/clients/write-address.ts';
 import type { Differences } from '../test/database/placed.ts';

@@ -6,7 +6,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { requireProgram } from '../src/platform/programs.ts';
+import { requireProgram } from '../src/base/programs.ts';
 import { haproxyArguments } from '../src/routing/router/config/haproxy-config.ts';
 import type { RouterSockets } from '../src/routing/router/config/router-spec.ts';
 import { infoField } from '../src/routing/router/runtime/runtime-replies.ts';

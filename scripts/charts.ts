@@ -7,7 +7,7 @@ import { stringify } from 'yaml';
 import { appCustomResourceDefinition } from '../src/platform/kubernetes/crd/app-definition.ts';
 import { clusterFileSchema } from '../src/platform/kubernetes/crd/spec-schema.ts';
 import type { FileSchema } from '../src/platform/kubernetes/crd/structural-schema.ts';
-import { version } from '../src/platform/own-build.ts';
+import { version } from '../src/base/own-build.ts';
 
 const BY = 'Written by scripts/charts.ts.';
 

@@ -7,7 +7,7 @@ import { createRequire } from 'node:module';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { test } from 'node:test';
-import { version } from '../src/platform/own-build.ts';
+import { version } from '../src/base/own-build.ts';
 import { SessionUnavailableError } from '../src/session/index.ts';
 
 test('services in CommonJS can require what they load for their sessions', async () => {

@@ -5,8 +5,8 @@
  * is passed over.
  */
 import type { Finding } from './finding.ts';
-import { nearestName } from './nearest-name.ts';
-import { entriesOf, isMap, keysOf, valueAt } from './raw-value.ts';
+import { nearestName } from '../base/nearest-name.ts';
+import { entriesOf, isMap, keysOf, valueAt } from '../base/raw-value.ts';
 import { isFreeDatabaseName } from './database-schema.ts';
 
 /** Findings about the data of a file, in no order. */

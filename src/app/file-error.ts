@@ -1,5 +1,5 @@
 /** What is wrong with a `holdfast.yaml`: every problem at once, each with its place. */
-import { UserError } from './failure.ts';
+import { UserError } from '../base/errors.ts';
 
 export interface Problem {
   /** As it is printed, not necessarily absolute. */

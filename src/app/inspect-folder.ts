@@ -3,8 +3,8 @@ import type { Dirent } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { z } from 'zod';
-import { OperationError, UserError } from './failure.ts';
-import { fileText } from './file-text.ts';
+import { errorCode, OperationError, UserError } from '../base/errors.ts';
+import { fileText } from '../base/file-text.ts';
 import { TOLD_IN } from './recognise-framework.ts';
 import type { FolderFacts, PackageFacts, ProgramFacts } from './folder-facts.ts';
 
@@ -111,8 +111,7 @@ async function list(folder: string): Promise<Dirent[]> {
   try {
     return await readdir(folder, { withFileTypes: true });
   } catch (error) {
-    if (error instanceof Error && 'code' in error && ['ENOENT', 'ENOTDIR'].includes(String(error.code)))
-      return [];
+    if (['ENOENT', 'ENOTDIR'].includes(errorCode(error) ?? '')) return [];
     throw new OperationError(`The folder ${folder} cannot be read.`, { cause: error });
   }
 }

@@ -1,6 +1,6 @@
 /** The schema of `holdfast.yaml` for editors and other tools. */
 import { z } from 'zod';
-import { keysOf, valueAt } from './raw-value.ts';
+import { keysOf, valueAt } from '../base/raw-value.ts';
 import { appFileSchema } from './schema.ts';
 
 /**

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { UserError } from './failure.ts';
+import { UserError } from '../base/errors.ts';
 import { FileError } from './file-error.ts';
 import { initFile } from './init.ts';
 import { inspectFolder } from './inspect-folder.ts';

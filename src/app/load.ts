@@ -1,8 +1,8 @@
 /** Finds and reads `holdfast.yaml`. */
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
-import { UserError } from './failure.ts';
-import { fileText } from './file-text.ts';
+import { errorCode, UserError } from '../base/errors.ts';
+import { fileText } from '../base/file-text.ts';
 import type { App } from './model.ts';
 import { parseApp } from './parse.ts';
 
@@ -96,5 +96,5 @@ export function shortName(file: string, cwd: string): string {
 }
 
 function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : String(error);
+  return errorCode(error) ?? String(error);
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { UserError } from './failure.ts';
+import { UserError } from '../base/errors.ts';
 import { FileError } from './file-error.ts';
 import { appFromData, parseApp } from './parse.ts';
 import { inSoak } from '../../test/support/soak.ts';

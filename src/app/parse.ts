@@ -3,7 +3,7 @@
  * read, not even those that the text names.
  */
 import { disagreements } from './agreement.ts';
-import { UserError } from './failure.ts';
+import { UserError } from '../base/errors.ts';
 import { formatPath } from './file-error.ts';
 import type { App } from './model.ts';
 import { parseFile, type Judged } from './parse-file.ts';

@@ -4,7 +4,7 @@
  */
 import { defaultDatabaseName } from './agreement.ts';
 import { isFreeDatabaseName } from './database-schema.ts';
-import { defined } from './defined.ts';
+import { defined } from '../base/defined.ts';
 import type { FolderFacts, ProgramFacts, ServiceGuess } from './folder-facts.ts';
 import { namesMariadb, recogniseFramework } from './recognise-framework.ts';
 import { PART_NAMES } from './service-schema.ts';

@@ -6,8 +6,8 @@
  */
 import { unknownService } from './agreement.ts';
 import type { Finding } from './finding.ts';
-import { nearestName } from './nearest-name.ts';
-import { entriesOf, keysOf, valueAt } from './raw-value.ts';
+import { nearestName } from '../base/nearest-name.ts';
+import { entriesOf, keysOf, valueAt } from '../base/raw-value.ts';
 
 interface Variable {
   readonly service: string;

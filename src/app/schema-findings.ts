@@ -6,9 +6,9 @@
 import type { z } from 'zod';
 import type { Finding } from './finding.ts';
 import { knownKeys } from './json-schema.ts';
-import { nearestName } from './nearest-name.ts';
+import { nearestName } from '../base/nearest-name.ts';
 import { notBuiltYet } from './not-built.ts';
-import { describeFound, valueAt } from './raw-value.ts';
+import { describeFound, valueAt } from '../base/raw-value.ts';
 
 type Issue = z.core.$ZodIssue;
 

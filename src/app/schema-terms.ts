@@ -12,7 +12,7 @@ import {
   parseSize,
   PERCENT_PATTERN,
   SIZE_PATTERN,
-} from './units.ts';
+} from '../base/units.ts';
 
 /** Linux takes at most 128 KiB for one variable of a process, its name included. */
 const LONGEST_VARIABLE = 100_000;

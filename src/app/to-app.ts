@@ -1,6 +1,6 @@
 /** Turns a checked file into the model: lists instead of maps, one kind for each source, all defaults. */
 import { defaultDatabaseName } from './agreement.ts';
-import { defined } from './defined.ts';
+import { defined } from '../base/defined.ts';
 import type {
   App,
   Database,

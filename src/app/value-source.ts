@@ -1,6 +1,6 @@
 /** Where the values of variables come from: a map with exactly one source, told by its key. */
 import { z } from 'zod';
-import { isMap } from './raw-value.ts';
+import { isMap } from '../base/raw-value.ts';
 import { filePath, label, objectName, text, variableName, wholeNumber } from './schema-terms.ts';
 
 const withKey = { required: ['secret', 'key'] };

@@ -5,7 +5,7 @@
  */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml';
 import type { Document, Node, Pair } from 'yaml';
-import { indexOf } from './raw-value.ts';
+import { indexOf } from '../base/raw-value.ts';
 
 export interface Place {
   /** From 1. */

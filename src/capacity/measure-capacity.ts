@@ -2,7 +2,7 @@
  * Measures how many users an application serves: asks the search what to try, has it tried, and looks at what is used
  * meanwhile. Everything that it does is given to it.
  */
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { nameLimit, type Observed } from './limit/name-limit.ts';
 import type { Limit } from './limit/limit.ts';
 import { Interrupted } from '../load/interrupted.ts';

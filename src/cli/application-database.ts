@@ -1,12 +1,12 @@
 /** The database of the application that the user stands in, for verbs that otherwise take DATABASE_URL and a folder. */
 import { join } from 'node:path';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
 import type { App } from '../app/model.ts';
 import { adminUser, migratorUser, serviceUser } from '../database/accounts.ts';
 import { connectionUrl } from '../database/connection-url.ts';
 import { externalUrl } from '../platform/machine/external-database.ts';
-import { readIfThere } from '../platform/json-file.ts';
+import { readIfThere } from '../base/files.ts';
 import { DATABASE_PROXY, isDatabaseServer } from '../platform/machine/process-record.ts';
 import { stateFolder, type StateFolder } from '../platform/machine/state-folder.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';

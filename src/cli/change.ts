@@ -1,6 +1,6 @@
 /** `scale`, `restart` and `migrate run`: asks the running application for a change and shows how it goes. */
-import { UserError } from '../app/failure.ts';
-import { counted } from '../app/words.ts';
+import { UserError } from '../base/errors.ts';
+import { counted } from '../base/format.ts';
 import type { ApplicationControl, ShownStatus } from '../controller/control.ts';
 import type { Status } from '../controller/status.ts';
 import { requireStillRunning } from './control-client.ts';

@@ -2,7 +2,7 @@
  * An application on a cluster, asked and changed as one on a machine is: its App tells how it is, and
  * carries what is asked for. While the API server does not answer, what was last known stays.
  */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import { appFromData } from '../app/parse.ts';
 import type { ApplicationControl, ShownStatus } from '../controller/control.ts';

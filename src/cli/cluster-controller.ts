@@ -6,8 +6,8 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { isIPv6 } from 'node:net';
-import { defined } from '../app/defined.ts';
-import { OperationError, UserError } from '../app/failure.ts';
+import { defined } from '../base/defined.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import { inClusterConnection } from '../platform/kubernetes/api/connection.ts';
 import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
 import { kubeconfigConnection } from '../platform/kubernetes/api/kubeconfig.ts';
@@ -18,7 +18,7 @@ import { routerStates } from '../platform/kubernetes/router-states.ts';
 import { controlCluster, type ControllerParts } from './cluster-leadership.ts';
 import { print } from './output.ts';
 import type { VerbContext } from './verb.ts';
-import { version } from '../platform/own-build.ts';
+import { version } from '../base/own-build.ts';
 
 const HEALTH_PORT = '8081';
 

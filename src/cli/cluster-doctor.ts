@@ -1,5 +1,5 @@
 /** `doctor --context`: what is missing on a cluster, and how to get it. */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import { locateApp } from '../app/load.ts';
 import { checkCluster } from '../platform/kubernetes/verbs/cluster-checks.ts';

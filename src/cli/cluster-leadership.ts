@@ -1,5 +1,5 @@
 /** The life of a controller of a cluster: it keeps a cache warm, waits until it leads, and then looks after every application. */
-import { messageOf } from '../app/failure.ts';
+import { messageOf } from '../base/errors.ts';
 import { LoadScaling } from '../controller/load-scaling.ts';
 import { KeyedQueue } from '../platform/kubernetes/api/keyed-queue.ts';
 import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';

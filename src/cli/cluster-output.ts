@@ -1,5 +1,5 @@
 /** `logs` and `status` on a cluster: what containers have written. */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
 import type { Selector } from '../platform/kubernetes/api/list.ts';
 import { APP_LABEL } from '../platform/kubernetes/objects/names.ts';

@@ -1,15 +1,15 @@
 /** Which cluster, namespace and App a verb is about. */
 import { readFile } from 'node:fs/promises';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { loadApp, locateApp } from '../app/load.ts';
-import { valueAt } from '../app/raw-value.ts';
+import { valueAt } from '../base/raw-value.ts';
 import { readYaml } from '../app/yaml-text.ts';
 import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
 import { kubeconfigConnection, kubeconfigContext } from '../platform/kubernetes/api/kubeconfig.ts';
 import { appNames, type AppRef } from '../platform/kubernetes/verbs/app-access.ts';
 import { MANAGER } from '../platform/kubernetes/verbs/field-managers.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
-import { version } from '../platform/own-build.ts';
+import { version } from '../base/own-build.ts';
 
 /** Stands for the current context of the kubeconfig. */
 const CURRENT = '.';

@@ -1,5 +1,5 @@
 /** A round of the controller for one application of a cluster, with the App's conditions and Events that follow from it. */
-import { messageOf } from '../app/failure.ts';
+import { messageOf } from '../base/errors.ts';
 import { conditionsOf } from '../controller/conditions.ts';
 import type { LoadScaling } from '../controller/load-scaling.ts';
 import { reconcile, type RoundInput, type RoundResult } from '../controller/reconcile.ts';

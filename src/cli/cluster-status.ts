@@ -1,5 +1,5 @@
 /** What an App says of itself becomes the status that the verbs show, the same as on a machine. Pure. */
-import { defined } from '../app/defined.ts';
+import { defined } from '../base/defined.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../controller/status.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { appCondition, readinessOf, type Readiness } from '../platform/kubernetes/verbs/readiness.ts';

@@ -22,7 +22,7 @@ import type { SessionCheckOptions } from './session-check.ts';
 import type { SmokeOptions } from './smoke.ts';
 import type { StatusOptions } from './status.ts';
 import type { UpOptions } from './up.ts';
-import { version } from '../platform/own-build.ts';
+import { version } from '../base/own-build.ts';
 import type { WaitOptions } from './wait.ts';
 
 /** For verbs that act on a cluster with `--context`, and on this machine without it. */

@@ -1,9 +1,9 @@
 /** Talks to a running application over its control socket. */
 import { request } from 'node:http';
-import { defined } from '../app/defined.ts';
-import { OperationError, UserError } from '../app/failure.ts';
+import { defined } from '../base/defined.ts';
+import { errorCode, OperationError, UserError } from '../base/errors.ts';
 import type { MachineControl, ShownStatus } from '../controller/control.ts';
-import type { Build } from '../platform/own-build.ts';
+import type { Build } from '../base/own-build.ts';
 
 /** No controller listens on the socket. */
 export class NotRunning extends Error {
@@ -108,7 +108,7 @@ async function exchange(
 }
 
 function describe(error: Error): Error {
-  const code = 'code' in error ? error.code : undefined;
+  const code = errorCode(error);
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || code === 'ENOTDIR')
     return new NotRunning('not running');
   if (code === 'ECONNRESET' || code === 'EPIPE') return new ControllerLost({ cause: error });

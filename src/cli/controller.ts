@@ -1,6 +1,6 @@
 /** `controller`: runs an application without a terminal, for `up --detach` and for supervisors. */
 import { basename, join } from 'node:path';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { loadApp, type AppLocation } from '../app/load.ts';
 import { stateFolder } from '../platform/machine/state-folder.ts';
 import { EXIT_TAKEN, print } from './output.ts';

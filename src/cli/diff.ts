@@ -2,7 +2,7 @@
  * `diff`: what `deploy` would change in the App and, from that, in the objects that the controller makes of
  * it. Exit codes are those of diff(1): 0 no difference, 1 differences, 2 it could not be told.
  */
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { requireAppType } from '../platform/kubernetes/verbs/app-access.ts';

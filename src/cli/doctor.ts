@@ -1,18 +1,18 @@
 /** `doctor`: what is missing on this machine, and how to get it. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { hostAndPort } from '../app/host-and-port.ts';
+import { hostAndPort } from '../base/host-and-port.ts';
 import { dotenvClashes } from '../app/dotenv-clashes.ts';
-import { messageOf, UserError } from '../app/failure.ts';
+import { messageOf, UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
 import type { App } from '../app/model.ts';
-import { findProgram, PACKAGES, type Program } from '../platform/programs.ts';
+import { findProgram, PACKAGES, type Program } from '../base/programs.ts';
 import { isFree } from '../platform/machine/ports.ts';
 import { ROUTER } from '../platform/machine/process-record.ts';
 import { stateFolder, type StateFolder } from '../platform/machine/state-folder.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import { survivors } from '../platform/machine/survivors.ts';
-import { version } from '../platform/own-build.ts';
+import { version } from '../base/own-build.ts';
 import { dotenvFinding, type Finding } from './finding.ts';
 import { EXIT_FAILED, print, printJson } from './output.ts';
 import { painter, type Paint } from './render-status.ts';

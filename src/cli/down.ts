@@ -1,7 +1,7 @@
 /** `down`: ends everything that runs of an application, also what a killed controller left behind. */
 import { existsSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { endOrphans } from '../platform/machine/orphans.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import { ControllerLost, NotRunning } from './control-client.ts';

@@ -1,5 +1,5 @@
-import { UserError } from '../app/failure.ts';
-import { parseDuration } from '../app/units.ts';
+import { UserError } from '../base/errors.ts';
+import { parseDuration } from '../base/units.ts';
 
 /** What a timer can wait; ms. */
 const LONGEST = 2 ** 31 - 1;

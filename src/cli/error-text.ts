@@ -1,5 +1,5 @@
 /** An error in words. Pure. */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 
 /** The message and those of its causes, each once: some messages have the words of their cause already. */
 export function withCauses(error: unknown): string {

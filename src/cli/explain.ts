@@ -1,5 +1,5 @@
 /** `explain KEY`: which instance owns this user and why. */
-import { counted, duration, printable } from '../app/words.ts';
+import { counted, duration, printable } from '../base/format.ts';
 import type { Explanation } from '../routing/explain.ts';
 import { print, printJson } from './output.ts';
 import { painter, type Paint } from './render-status.ts';

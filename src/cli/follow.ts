@@ -1,5 +1,5 @@
 /** Shows how an application gets to where it is to be. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../base/sleep.ts';
 import type { Progress } from './progress.ts';
 import type { ShownStatus } from '../controller/control.ts';
 
@@ -21,7 +21,7 @@ export async function follow(
     status = (await look()) ?? status;
     progress.show(status);
     if (status !== undefined && until(status)) break;
-    await sleep(pace, undefined, { signal: quit }).catch(() => undefined);
+    await sleep(pace, quit);
   }
   return status;
 }

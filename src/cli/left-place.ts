@@ -1,7 +1,7 @@
 /** Sees when the folder of a running application is moved or removed: what its controller then writes would be lost. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../base/sleep.ts';
 import type { Lock } from '../platform/machine/lock.ts';
 import type { ApplicationPlace, Ending } from './application-place.ts';
 
@@ -21,7 +21,7 @@ export async function leftPlace(
       // Of a lock alone that was removed another one is taken.
       return existsSync(state.processes) ? { kind: 'moved', folder } : { kind: 'removed' };
     if (now !== taken) return { kind: 'moved', folder: dirname(dirname(now)) };
-    await sleep(INTERVAL, undefined, { signal, ref: false }).catch(() => undefined);
+    await sleep(INTERVAL, signal, { ref: false });
   }
   return undefined;
 }

@@ -1,8 +1,8 @@
 /** Reads the output of processes from their files, also while they write and while it is bounded. */
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { isMissing } from '../platform/json-file.ts';
+import { isMissing } from '../base/files.ts';
+import { sleep } from '../base/sleep.ts';
 import { sizeOf } from '../platform/machine/log-file.ts';
 
 /** How often followed files are looked at; ms. */
@@ -52,7 +52,7 @@ export async function followLogs(
       const before = seen.get(id) ?? { offset: 0, rest: '' };
       seen.set(id, await readOn(folder, id, before, onLine));
     }
-    await sleep(FOLLOW_INTERVAL, undefined, { signal }).catch(() => undefined);
+    await sleep(FOLLOW_INTERVAL, signal);
   }
 }
 

@@ -1,5 +1,5 @@
 /** `logs`: the output of one instance, one service or everything, each line with its source. */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
 import type { LogsOptions } from './watched.ts';
 import { followLogs, lastLines, logIds, type LogLine } from './log-reader.ts';

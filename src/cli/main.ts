@@ -1,7 +1,7 @@
 /** Runs one verb: what it is given, and what becomes of its errors. */
 import { isAbsolute } from 'node:path';
 import { CommanderError } from 'commander';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { commandLine } from './command-line.ts';
 import { withCauses } from './error-text.ts';
 import { EXIT_FAILED, EXIT_USER } from './output.ts';

@@ -2,7 +2,7 @@
  * Live progress: what each part waits for, how long it took, where it listens. On a terminal the lines
  * are drawn again in place; elsewhere each part is printed once it is there.
  */
-import { duration } from '../app/words.ts';
+import { duration } from '../base/format.ts';
 import { LivePicture } from './live-picture.ts';
 import { painter, type Paint } from './render-status.ts';
 import type { ShownStatus } from '../controller/control.ts';

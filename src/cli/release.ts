@@ -1,5 +1,5 @@
 /** `release` and `rollback`: another version of an application on a cluster, without its file. */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
 import { historyOf, type PastRelease } from '../platform/kubernetes/memory-store.ts';
 import { namesOf } from '../platform/kubernetes/objects/names.ts';

@@ -1,9 +1,9 @@
 /** The words for a status: one line a part, aligned, the same live and at rest. Pure. */
 import { styleText } from 'node:util';
-import { defined } from '../app/defined.ts';
+import { defined } from '../base/defined.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
 import { progressOf } from './database/member-words.ts';
-import { counted, duration } from '../app/words.ts';
+import { counted, duration } from '../base/format.ts';
 import type { ContractStatus } from '../controller/contract.ts';
 import type { InstanceStatus, ServiceStatus } from '../controller/status.ts';
 import type { ShownStatus } from '../controller/control.ts';

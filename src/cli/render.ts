@@ -8,7 +8,7 @@ import type { Images } from '../platform/kubernetes/objects/pod-parts.ts';
 import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
 import { printJson } from './output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
-import { version } from '../platform/own-build.ts';
+import { version } from '../base/own-build.ts';
 
 export interface RenderOptions extends CommonOptions {
   /** Everything that the controller makes of it, too. */

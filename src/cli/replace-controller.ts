@@ -2,16 +2,16 @@
  * Stops a controller that runs other code than this CLI, so that `up` can start its own. It gets SIGKILL: on any other signal a
  * controller stops the whole application, and it is built to be killed at any moment (docs/decisions/0060-upgrade-by-up.md).
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
-import { lockFile } from '../platform/file-lock.ts';
+import { lockFile } from '../base/file-lock.ts';
+import { sleep } from '../base/sleep.ts';
 import { holderOf, type StartedProcess } from '../platform/machine/lock-holder.ts';
 import { controlSocket } from '../platform/machine/state-folder.ts';
 import { inheritedShell, requireStartable } from '../platform/machine/successor.ts';
 import { survivors } from '../platform/machine/survivors.ts';
 import { MIGRATIONS } from '../platform/machine/migration-command.ts';
-import { isAlive } from '../platform/process-identity.ts';
+import { isAlive } from '../base/process-identity.ts';
 import type { ControllerMismatch } from '../platform/version-mismatch.ts';
 import type { ApplicationPlace } from './application-place.ts';
 import { controlClient, unlessGone } from './control-client.ts';

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
 import type { App, Service } from '../app/model.ts';
 import { migratorUser, serviceUser } from '../database/accounts.ts';

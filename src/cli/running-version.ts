@@ -1,6 +1,6 @@
 /** Compares the controller that runs on this machine with this CLI. */
 import { controlSocket, type StateFolder } from '../platform/machine/state-folder.ts';
-import { ownBuild } from '../platform/own-build.ts';
+import { ownBuild } from '../base/own-build.ts';
 import { controllerMismatch, type ControllerMismatch, type Mismatch } from '../platform/version-mismatch.ts';
 import { controllerBuild, ControllerLost, NotRunning } from './control-client.ts';
 import { warn } from './output.ts';

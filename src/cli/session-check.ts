@@ -1,8 +1,8 @@
 /** `session check`: whether an instance, in any language, keeps to the hand-over protocol. */
 import { readFile } from 'node:fs/promises';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import type { UserKey } from '../app/model.ts';
-import { counted } from '../app/words.ts';
+import { counted } from '../base/format.ts';
 import { checkInstance, type Verdict } from '../session/check/check-instance.ts';
 import { answerOf, type CheckedInstance } from '../session/check/stage.ts';
 import { parseKeySource } from '../protocol/request-key.ts';

@@ -1,6 +1,6 @@
 /** Sends one request that shows that an application works. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { SmokeRequest } from '../app/model.ts';
+import { sleep } from '../base/sleep.ts';
 
 export interface SmokeResult {
   readonly method: string;
@@ -27,7 +27,7 @@ export async function sendSmokeRequest(
   for (;;) {
     const result = await send(base, request, signal);
     if (result.ok || !result.mayPass || signal.aborted) return withoutHint(result);
-    await sleep(PAUSE, undefined, { signal }).catch(() => undefined);
+    await sleep(PAUSE, signal);
     if (signal.aborted) return withoutHint(result);
   }
 }

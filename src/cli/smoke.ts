@@ -1,6 +1,6 @@
 /** `smoke`: sends the requests of the file, and checks that each gets the right answer. */
-import { defined } from '../app/defined.ts';
-import { UserError } from '../app/failure.ts';
+import { defined } from '../base/defined.ts';
+import { UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
 import type { SmokeRequest } from '../app/model.ts';
 import { smoke as smokeSchema } from '../app/smoke-schema.ts';

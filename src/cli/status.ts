@@ -1,6 +1,6 @@
 /** `status`: the whole application at a glance, once or again and again. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import type { ShownStatus } from '../controller/control.ts';
 import type { Watched } from './watched.ts';
 import { NotRunning } from './control-client.ts';
@@ -73,7 +73,7 @@ async function watch(showing: Showing): Promise<number> {
     const found = await watched.look();
     if (picture) picture.draw(await pictureOf(found, showing));
     else await show(found, showing);
-    await sleep(WATCH_INTERVAL, undefined, { signal: context.interrupted }).catch(() => undefined);
+    await sleep(WATCH_INTERVAL, context.interrupted);
   }
   return 0;
 }

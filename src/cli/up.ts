@@ -3,18 +3,18 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { dotenvClashes } from '../app/dotenv-clashes.ts';
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
 import type { App } from '../app/model.ts';
+import { sleep } from '../base/sleep.ts';
 import type { MachineControl } from '../controller/control.ts';
 import type { NamedPhasePlan } from '../controller/plan.ts';
 import type { Status } from '../controller/status.ts';
 import { refuseOrphans } from '../platform/machine/orphans.ts';
 import { controlSocket, stateFolder } from '../platform/machine/state-folder.ts';
 import { openStateFolder } from '../platform/machine/open-state-folder.ts';
-import { ownProgram } from '../platform/own-program.ts';
+import { ownProgram } from '../base/own-program.ts';
 import {
   ControllerLost,
   controlClient,

@@ -1,7 +1,7 @@
 /** What every verb needs of the place where it was called. */
 import { dirname, resolve } from 'node:path';
 import { locateApp } from '../app/load.ts';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import type { ApplicationControl, MachineControl } from '../controller/control.ts';
 import { controlSocket, stateFolder, type StateFolder } from '../platform/machine/state-folder.ts';
 import { checkStateFolder } from '../platform/machine/open-state-folder.ts';

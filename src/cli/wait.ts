@@ -2,8 +2,8 @@
  * `wait`: until an App is ready at its current generation. Made for a Job of a Helm release; in a pod it needs
  * the right to get that one App and no other.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { inClusterConnection } from '../platform/kubernetes/api/connection.ts';
 import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
 import { isForbidden, KubeUnreachable } from '../platform/kubernetes/api/kube-error.ts';
@@ -16,7 +16,7 @@ import { clusterOf, type Cluster } from './cluster-place.ts';
 import { durationOf } from './duration-option.ts';
 import { print, printJson } from './output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
-import { version } from '../platform/own-build.ts';
+import { version } from '../base/own-build.ts';
 
 export interface WaitOptions extends CommonOptions {
   /** The name of the App. */
@@ -44,7 +44,7 @@ export async function wait(options: WaitOptions, context: VerbContext): Promise<
     if (state === 'stalled') throw new OperationError(message);
     if (message !== told) print(context, message);
     told = message;
-    await sleep(PACE, undefined, { signal: quit }).catch(() => undefined);
+    await sleep(PACE, quit);
   }
   const why = context.interrupted.aborted ? 'ended by a signal' : `not ready within ${options.timeout}`;
   throw new OperationError(`${ref.name} is ${why}: ${told}`);

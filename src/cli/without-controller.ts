@@ -1,5 +1,5 @@
 /** The status of an application on a cluster whose controller is away: its App tells what the last one saw. Pure. */
-import { hostAndPort } from '../app/host-and-port.ts';
+import { hostAndPort } from '../base/host-and-port.ts';
 import type { ShownStatus } from '../controller/control.ts';
 import type { InstanceStatus, ServiceStatus } from '../controller/status.ts';
 import { PORTS, SERVICE_LABEL } from '../platform/kubernetes/objects/names.ts';

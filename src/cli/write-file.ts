@@ -1,7 +1,7 @@
 /** `init` and `schema`: what helps to write a `holdfast.yaml`. */
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { UserError } from '../app/failure.ts';
+import { errorCode, UserError } from '../base/errors.ts';
 import { initFile } from '../app/init.ts';
 import { inspectFolder } from '../app/inspect-folder.ts';
 import { appJsonSchema } from '../app/json-schema.ts';
@@ -17,7 +17,7 @@ export async function init({ app, json }: CommonOptions, context: VerbContext): 
   try {
     await writeFile(path, text, { flag: 'wx' });
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    const code = errorCode(error);
     if (code === 'EEXIST')
       throw new UserError(`${path} is there already; it was left as it is`, { cause: error });
     throw new UserError(`${path} could not be written (${String(code)})`, { cause: error });

@@ -10,8 +10,8 @@ import { createAdaptorServer } from '@hono/node-server';
 import { Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import { z } from 'zod';
-import { UserError } from '../app/failure.ts';
-import { ownBuild } from '../platform/own-build.ts';
+import { UserError } from '../base/errors.ts';
+import { ownBuild } from '../base/own-build.ts';
 import type { MachineControl } from './control.ts';
 
 const applyBody = z.object({ shell: z.record(z.string(), z.string()) });

@@ -3,7 +3,7 @@
  * on what it observes, so the controller can be killed at any moment and started again. The settings and the platform keep
  * everything that the next controller needs.
  */
-import { messageOf, UserError } from '../app/failure.ts';
+import { messageOf, UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import type { Observation } from '../platform/observation.ts';
 import {

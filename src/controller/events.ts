@@ -1,5 +1,5 @@
 /** What happened, in words: for the terminal, `up --detach` and the dashboard. */
-import { hostAndPort } from '../app/host-and-port.ts';
+import { hostAndPort } from '../base/host-and-port.ts';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
 
 export interface ControllerEvent {

@@ -2,8 +2,8 @@
  * Runs one round for one application of a cluster, and carries its steps out one after the other. It uses only what is stored
  * in the cluster, so it can end anywhere, and any controller can repeat it. Without a change it does nothing.
  */
-import { defined } from '../app/defined.ts';
-import { UserError } from '../app/failure.ts';
+import { defined } from '../base/defined.ts';
+import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import type { Observation } from '../platform/observation.ts';
 import {

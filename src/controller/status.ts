@@ -1,6 +1,6 @@
 /** The answer to `status`: the whole application in one value. Pure. */
-import { hostAndPort } from '../app/host-and-port.ts';
-import { defined } from '../app/defined.ts';
+import { hostAndPort } from '../base/host-and-port.ts';
+import { defined } from '../base/defined.ts';
 import type { App, Service } from '../app/model.ts';
 import type {
   BackendObservation,

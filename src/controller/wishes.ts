@@ -2,8 +2,8 @@
  * What the user wants of an application on a machine, and what of it is in force. Changes are made one after the other,
  * and are saved before they count.
  */
-import { defined } from '../app/defined.ts';
-import { UserError } from '../app/failure.ts';
+import { defined } from '../base/defined.ts';
+import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import type { Platform, Prepared, Settings, SettingsStore } from '../platform/platform.ts';
 import { askedService, requireWithinBounds } from '../scaling/asked-service.ts';

@@ -5,8 +5,8 @@
  */
 
 import type { ConnectionOptions, SslOptions } from 'mysql2';
-import { hostAndPort, socketHost } from '../app/host-and-port.ts';
-import { UserError } from '../app/failure.ts';
+import { hostAndPort, socketHost } from '../base/host-and-port.ts';
+import { UserError } from '../base/errors.ts';
 
 export interface ConnectionTarget {
   readonly user: string;

@@ -8,8 +8,8 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, open, readdir, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { OperationError } from '../app/failure.ts';
-import { requireProgram } from '../platform/programs.ts';
+import { errorCode, OperationError } from '../base/errors.ts';
+import { requireProgram } from '../base/programs.ts';
 import { installedZones } from './time-zones/installed-zones.ts';
 import { timeZoneTables } from './time-zones/zone-tables.ts';
 
@@ -114,7 +114,7 @@ async function moveIntoPlace(unfinished: string, folder: string): Promise<boolea
   try {
     await rename(unfinished, folder);
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
+    const code = errorCode(error);
     if (code === 'ENOTEMPTY' || code === 'EEXIST') return false;
     throw new OperationError(`the database's data could not be moved to ${folder}`, { cause: error });
   }

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { readIfThere, writeJson } from '../platform/json-file.ts';
+import { readIfThere, writeJson } from '../base/files.ts';
 import { serverPaths } from './single-server.ts';
 
 export const stampSchema = z.object({

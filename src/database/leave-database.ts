@@ -1,6 +1,6 @@
 /** How a connection to the database is given up. */
 import type { Connection } from 'mysql2/promise';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../base/sleep.ts';
 
 /** How long the server has to say goodbye; ms. */
 const PATIENCE = 1_000;

@@ -1,4 +1,4 @@
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 
 /**
  * The data is in a database of the name that it was made under: another name would show an empty one.

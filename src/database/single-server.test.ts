@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { singleServer } from './single-server.ts';
 
 const options = {

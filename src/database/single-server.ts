@@ -5,7 +5,7 @@
  */
 
 import { join } from 'node:path';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { GROUP_CERTIFICATE } from './galera/group-certificate.ts';
 import { galeraLines, type GaleraOptions } from './galera/options.ts';
 import { quotedOption } from './option-file.ts';

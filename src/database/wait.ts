@@ -3,8 +3,8 @@
  * for, and gives up in time. `waitForDatabase` is the simplest of these waits.
  */
 
-import { setTimeout as delay } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
+import { sleepOrThrow } from '../base/sleep.ts';
 import { redacted } from './connection-url.ts';
 import { probeDatabase } from './probe.ts';
 
@@ -46,7 +46,7 @@ export async function waitUntil({ look, timeoutMs, signal, waiting }: Wait): Pro
       said = { missing, at: now };
     }
     const rest = startedAt + timeoutMs - now;
-    await delay(Math.min(intervalMs, rest), undefined, { signal });
+    await sleepOrThrow(Math.min(intervalMs, rest), signal);
   }
 }
 

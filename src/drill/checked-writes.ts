@@ -1,6 +1,6 @@
 /** What has become of a drill's own writes, as its report tells it. */
-import { messageOf } from '../app/failure.ts';
-import { counted } from '../app/words.ts';
+import { messageOf } from '../base/errors.ts';
+import { counted } from '../base/format.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Drill } from './drills.ts';
 import type { Shown } from './report.ts';

@@ -1,6 +1,6 @@
 /** Appends to a log of the drill's own, and keeps the receipts. The log has to agree with each of them afterwards. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../base/sleep.ts';
 import type { Ledger } from '../ledger/client/ledger.ts';
 import type { Entry, Receipt } from '../ledger/entry.ts';
 import { untilAcknowledged, WRITE_PAUSE, type Writes } from './writes.ts';

@@ -3,8 +3,8 @@
  * the server has acknowledged. What it acknowledged has to be there afterwards, whatever has died.
  */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';

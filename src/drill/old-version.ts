@@ -1,7 +1,7 @@
 /** Uses the table of the drill's migrations as a version does that knows only its first columns. Nothing may be refused to it. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { messageOf } from '../app/failure.ts';
+import { messageOf } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { errorNumber } from '../database/server-error.ts';

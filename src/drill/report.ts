@@ -1,5 +1,5 @@
 /** What a drill has shown, for people and for programs. Pure. */
-import { counted } from '../app/words.ts';
+import { counted } from '../base/format.ts';
 import type { Drill } from './drills.ts';
 import type { Finding } from './judge.ts';
 import type { Latency } from './latencies.ts';

@@ -1,6 +1,6 @@
 /** One drill: users at work, a fault, and what became of their requests. What is done to the application is given to it. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
+import { sleepOrThrow } from '../base/sleep.ts';
 import type { Asked } from '../load/asked.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Drill } from './drills.ts';
@@ -114,7 +114,7 @@ async function whileAtWork<Result>(
 }
 
 async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await sleep(ms, undefined, { signal }).catch(() => {
+  await sleepOrThrow(ms, signal).catch(() => {
     throw new Interrupted();
   });
 }

@@ -1,7 +1,7 @@
 /** What a drill writes itself, so that there is something that could be lost. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { abortable } from '../app/abortable.ts';
-import { UserError } from '../app/failure.ts';
+import { abortable } from '../base/abortable.ts';
+import { UserError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { parseConnectionUrl } from '../database/connection-url.ts';
 import { Interrupted } from '../load/interrupted.ts';

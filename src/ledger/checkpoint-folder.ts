@@ -1,7 +1,7 @@
 /** Keeps checkpoints as files, one for each log. Only one process at a time may write to the folder. */
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readIfThere, removeFile, replaceFile, syncFolder } from '../platform/json-file.ts';
+import { readIfThere, removeFile, replaceFile, syncFolder } from '../base/files.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
 
 const ENDING = '.checkpoint';

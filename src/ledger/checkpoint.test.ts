@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { openCheckpoint, openNote, signCheckpoint, signingKey, verifierKey } from './checkpoint.ts';
 
 /** The example of https://c2sp.org/signed-note, signed by somebody else's program. */

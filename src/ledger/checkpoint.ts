@@ -3,7 +3,7 @@
  * Pure.
  */
 import { createPrivateKey, createPublicKey, hash, sign, verify, type KeyObject } from 'node:crypto';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 
 export interface Checkpoint {
   /** Which log it is about; also the name of the key. */

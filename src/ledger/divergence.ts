@@ -1,6 +1,6 @@
 /** Describes a log whose state in the database does not continue what was signed. Pure. */
-import { OperationError } from '../app/failure.ts';
-import { counted } from '../app/words.ts';
+import { OperationError } from '../base/errors.ts';
+import { counted } from '../base/format.ts';
 
 export interface Divergence {
   readonly log: string;

@@ -1,6 +1,6 @@
 /** Reads a log as `ledger tail --json` prints it, one entry a line, and however an editor or a shell has saved it since. */
 import { TextDecoder } from 'node:util';
-import { encodingOf } from '../app/file-text.ts';
+import { encodingOf } from '../base/file-text.ts';
 import type { Entry } from './entry.ts';
 import { MOST_PAYLOAD_BYTES } from './limits.ts';
 import type { LogCheck } from './log-check.ts';

@@ -9,8 +9,8 @@
  * - A log without a kept checkpoint gets a new origin.
  */
 import type { KeyObject } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, OperationError } from '../app/failure.ts';
+import { messageOf, OperationError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import { parseCheckpoint, signCheckpoint, verifierKey, type Checkpoint } from './checkpoint.ts';
 import { haltReason, LogChanged, type Divergence } from './divergence.ts';

@@ -1,5 +1,5 @@
 /** Which steps have an answer at all, tried once each before any load. */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { chosen } from './scenario/default-scenario.ts';
 import type { Scenario, Step } from './scenario/scenario.ts';
 import type { LoadPart } from './messages.ts';

@@ -1,7 +1,7 @@
 /** Connections that are kept between requests, as browsers keep them; a new one only when all others are at work. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { socketHost } from '../app/host-and-port.ts';
+import { socketHost } from '../base/host-and-port.ts';
 import { ANSWER_TIMEOUT, AnswerReader, type Answer, type Expected } from './answer-reader.ts';
 
 export interface Message extends Expected {

@@ -1,4 +1,4 @@
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 
 /** Thrown when the user has ended it. */
 export class Interrupted extends OperationError {

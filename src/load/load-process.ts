@@ -3,7 +3,7 @@
  * with the verb, however that ends: the kernel then closes the channel between them.
  */
 import { writeFileSync } from 'node:fs';
-import { messageOf, UserError } from '../app/failure.ts';
+import { messageOf, UserError } from '../base/errors.ts';
 import type { Command, LoadPart, Reply, StagePlan } from './messages.ts';
 import { goOn, type Going } from './going-on.ts';
 import { Stage, SYSTEM_CLOCK } from './stage.ts';

@@ -1,7 +1,7 @@
 /** The load as the verb has it: its processes, each with a part of the users, and what they have seen together. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { machineTime, type Asked } from './asked.ts';
 import { encoded, merged, percentile } from './latencies.ts';
 import type { Command, LoadPart, Reply, StagePart, StagePlan } from './messages.ts';

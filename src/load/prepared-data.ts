@@ -1,8 +1,8 @@
 /** The users of a scenario in the database: put there before the load, and taken away after it. */
 import { createConnection, type Connection } from 'mysql2/promise';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { abortable } from '../app/abortable.ts';
-import { messageOf, OperationError, UserError } from '../app/failure.ts';
+import { abortable } from '../base/abortable.ts';
+import { messageOf, OperationError, UserError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { connectionOptions } from '../database/connection-url.ts';
 import { leaveDatabase } from '../database/leave-database.ts';
 import type { Users } from './scenario/scenario.ts';

@@ -1,5 +1,5 @@
 /** The users that one process plays: who has started, and what each does next. */
-import { defined } from '../app/defined.ts';
+import { defined } from '../base/defined.ts';
 import { placeName, requestName } from './scenario/request-name.ts';
 import type { Scenario, Step, UserRequest } from './scenario/scenario.ts';
 import { machineTime, type Asked } from './asked.ts';

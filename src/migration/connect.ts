@@ -4,9 +4,9 @@
  */
 
 import { connect as openSocket, type Socket } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { OperationError, UserError } from '../app/failure.ts';
+import { errorCode, OperationError, UserError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { connectionOptions, parseConnectionUrl, redacted } from '../database/connection-url.ts';
 import { isRefusal } from '../database/probe.ts';
 import { keepAlive } from './keep-alive.ts';
@@ -78,7 +78,7 @@ async function ownNameOf(connection: Connection, database: string): Promise<stri
 /** Ends the connection in an orderly way where that is still possible. */
 export async function disconnect({ connection, cut }: Target): Promise<void> {
   const answered = new AbortController();
-  const patience = delay(goodbyeMs, undefined, { signal: answered.signal }).catch(() => undefined);
+  const patience = sleep(goodbyeMs, answered.signal);
   // It fails when the connection is lost: then there is nothing to end.
   await Promise.race([connection.end().catch(() => undefined), patience]);
   answered.abort();
@@ -110,7 +110,7 @@ export async function stopStatement(url: string, { connection, cut }: Target): P
 /** What a server or a socket says, never empty. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const { code } = error as NodeJS.ErrnoException;
+  const code = errorCode(error);
   return error.message === '' ? (code ?? error.name) : error.message;
 }
 

@@ -6,8 +6,8 @@
  * tool before it, and from which host an account of the migrator's name came.
  */
 
-import { createHash } from 'node:crypto';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { sha256 } from '../base/digest.ts';
 import { readMigrators, userOf } from './migrators.ts';
 import { lastingDefinition } from './lasting-definition.ts';
 import { ownTables, quoted } from './own-tables.ts';
@@ -53,7 +53,7 @@ export async function schemaFingerprint(connection: Connection, database: string
 /** SHA-256 in hex of a schema. Pure. */
 export function fingerprintOf(schema: Schema): string {
   const objects = [...schema].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return createHash('sha256').update(JSON.stringify(objects)).digest('hex');
+  return sha256(JSON.stringify(objects));
 }
 
 /**

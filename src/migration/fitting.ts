@@ -1,7 +1,7 @@
 /** What must be true of a set of migrations and its database before anything is run. */
 
 import type { RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { unclearBackslashes } from './backslashes.ts';
 import type { SessionSettings, Target } from './connect.ts';
 import { lookAndPlan, type Site } from './look.ts';

@@ -2,7 +2,7 @@
  * What the Job of a migration tells the controller of a cluster when it is done: how many files are applied, and the names of
  * contract files, as one JSON object in the container's termination message. Pure.
  */
-import { valueAt } from '../app/raw-value.ts';
+import { valueAt } from '../base/raw-value.ts';
 import type { MigrationReport } from './run.ts';
 
 export interface JobReport {

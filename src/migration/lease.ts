@@ -12,9 +12,9 @@
  */
 
 import { hostname } from 'node:os';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
+import { sleep, sleepOrThrow } from '../base/sleep.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { writeAtOnce, type Write } from './combined-writes.ts';
 import { leaseTable, quoted } from './own-tables.ts';
@@ -109,7 +109,7 @@ export class HeldLease {
 export async function prepareLease(connection: Connection, database: string): Promise<void> {
   for (let tried = 0; (await readLease(connection, database)) === undefined; tried++) {
     if (tried === preparations) throw rowLost();
-    if (tried > 0) await delay(retryMs);
+    if (tried > 0) await sleep(retryMs);
     await makeRow(connection, database);
   }
 }
@@ -142,7 +142,7 @@ export async function takeLease(connection: Connection, request: LeaseRequest): 
       return new HeldLease(database, row.epoch + 1, await ServerClock.read(connection));
     told = tell(request, row, told);
     if (performance.now() > giveUpAt) throw tooLong(row, database);
-    await delay(retryMs, undefined, { signal });
+    await sleepOrThrow(retryMs, signal);
   }
 }
 

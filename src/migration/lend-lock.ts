@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { getLock, meetsOlderRelease } from './lock.ts';
 import { lockName } from './lock-name.ts';
 

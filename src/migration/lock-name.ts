@@ -1,6 +1,5 @@
 /** What the lock of a database is called. Pure. */
-
-import { createHash } from 'node:crypto';
+import { sha256 } from '../base/digest.ts';
 
 /** The longest name of a lock in MariaDB, in characters. */
 const longestName = 64;
@@ -10,7 +9,7 @@ const hashLength = 32;
 export function lockName(database: string): string {
   const name = fullName(database);
   if (name.length <= longestName) return name;
-  const hash = createHash('sha256').update(database).digest('hex').slice(0, hashLength);
+  const hash = sha256(database).slice(0, hashLength);
   return `${name.slice(0, longestName - hashLength)}${hash}`;
 }
 

@@ -4,9 +4,9 @@
  * It is local to one node: migrators on different nodes of a Galera cluster are kept apart by the lease (lease.ts).
  */
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
+import { sleepOrThrow } from '../base/sleep.ts';
 import { formerLockName, lockName } from './lock-name.ts';
 
 /** Who holds the lock, as far as the account may see. */
@@ -47,7 +47,7 @@ export async function takeLock(connection: Connection, request: LockRequest): Pr
           `${describeHolder(holder)}. Wait for it to end, or end it with KILL`,
       );
     }
-    await delay(retryMs, undefined, { signal: request.signal });
+    await sleepOrThrow(retryMs, request.signal);
   }
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { MigrationFailure, MigrationRefused, needsPerson } from './migration-failure.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 

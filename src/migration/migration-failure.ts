@@ -1,6 +1,6 @@
 /** Why a run of migrations stopped, with the place in the file. */
 
-import { messageOf, OperationError, UserError } from '../app/failure.ts';
+import { messageOf, OperationError, UserError } from '../base/errors.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { leadingWords } from './allowed-statement.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';

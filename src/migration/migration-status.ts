@@ -3,7 +3,7 @@
  * an account that may only read the application's tables is enough.
  */
 
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { connect, disconnect, reasonOf } from './connect.ts';
 import { Journal } from './journal.ts';
 import { holderElsewhere } from './lease.ts';

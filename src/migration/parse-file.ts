@@ -3,7 +3,7 @@
  * no error here but an obstacle: it counts only when the file is to be run.
  */
 
-import { createHash } from 'node:crypto';
+import { sha256 } from '../base/digest.ts';
 import { refusal } from './allowed-statement.ts';
 import { readUpSections } from './dbmate-file.ts';
 import type { FileName } from './file-names.ts';
@@ -166,8 +166,4 @@ function hashed(
 function checksumOf({ kind, format }: NamedFile['name'], text: string, placeholders?: Placeholders): string {
   if (format === 'dbmate') return sha256(text.trim());
   return sha256(kind === 'repeatable' && placeholders ? replacePlaceholders(text, placeholders).text : text);
-}
-
-export function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
 }

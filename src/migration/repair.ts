@@ -4,7 +4,7 @@
  */
 
 import type { RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { readSession, restoreSession } from './connect.ts';
 import { Journal } from './journal.ts';
 import { holdLocks } from './locks.ts';

@@ -4,9 +4,9 @@
  * application gives up and is tried again, so that nobody queues behind it.
  */
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import type { SeveralServers } from '../app/several-servers.ts';
+import { sleepOrThrow } from '../base/sleep.ts';
 import { isAtomicSchemaChange, isPlainSetting, leadingWords } from './allowed-statement.ts';
 import type { ConnectionBeside } from './connection-beside.ts';
 import { sendGuarded, type LargeTables } from './copy-guard.ts';
@@ -87,7 +87,7 @@ export async function runStatement(work: Workplace, task: Task): Promise<void> {
       attempt,
       reason: failure.error.reason,
     });
-    await delay(pauseBefore(attempt), undefined, { signal: work.signal });
+    await sleepOrThrow(pauseBefore(attempt), work.signal);
     blockedMs += pauseBefore(attempt);
   }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import { compareVersions } from './migration-set.ts';
 import { withFlywayPlaceholders } from './flyway-in-use.ts';
 import { obstaclesOf } from './obstacles.ts';

@@ -7,8 +7,9 @@
 import { readFileSync, type Dirent } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UserError } from '../app/failure.ts';
-import { listed } from '../app/words.ts';
+import { sha256 } from '../base/digest.ts';
+import { errorCode, UserError } from '../base/errors.ts';
+import { listed } from '../base/format.ts';
 import { hasUpMark } from './dbmate-file.ts';
 import { readFileName, type FileName } from './file-names.ts';
 import { wrongFolder } from './migration-failure.ts';
@@ -19,7 +20,7 @@ import {
   type MigrationSet,
 } from './migration-set.ts';
 import { obstaclesOf } from './obstacles.ts';
-import { parseFile, sha256 } from './parse-file.ts';
+import { parseFile } from './parse-file.ts';
 import { placeholderFile, readPlaceholders, type Placeholders } from './placeholders.ts';
 import { decodeText, guessText } from './text.ts';
 
@@ -65,7 +66,7 @@ async function visibleEntries(folder: string): Promise<Dirent[]> {
     const entries = await readdir(folder, { withFileTypes: true });
     return entries.filter(({ name }) => !name.startsWith('.'));
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
+    const code = errorCode(error);
     if (code !== 'ENOENT' && code !== 'ENOTDIR') throw error;
     throw new UserError(`there is no folder ${folder} with migrations: make it, or name another`);
   }

@@ -1,7 +1,7 @@
 /** What a failed statement means for the migrator, and what is left to do after it. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { GALERA_REFUSAL } from '../database/tables/table-safety.ts';
 import { isDataChange } from './allowed-statement.ts';

@@ -1,6 +1,6 @@
 /** Whether a database has the schema that the history of its migrations leads to. Only reads. */
 
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import { brokenViews } from './broken-views.ts';
 import { clockTimes } from './clock-times.ts';
 import { readSession, reasonOf } from './connect.ts';

@@ -3,7 +3,7 @@
  * not start on an older schema. A contract is not waited for: it waits for the instances. It only reads, with whatever account may read the application's tables.
  */
 
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import { waitUntil, type ReportWait } from '../database/wait.ts';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationSet } from './migration-set.ts';

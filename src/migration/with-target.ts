@@ -1,6 +1,6 @@
 /** One connection for one piece of work of a migrator. */
 
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import { connect, disconnect, stopStatement, type Target } from './connect.ts';
 import { explained } from './statement-error.ts';
 

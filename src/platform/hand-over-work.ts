@@ -3,14 +3,15 @@
  * asked and told, the place keeps the tables. What always holds: a table is told only after it is stored, and the tables
  * of one service one after the other.
  */
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../app/failure.ts';
+import { setImmediate } from 'node:timers/promises';
+import { OperationError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
 import { toldTable, type CopiedTable } from '../routing/hand-over/copied-table.ts';
 import { afterHandOver } from '../routing/hand-over/after-hand-over.ts';
 import type { HandOver } from '../routing/hand-over/next-change.ts';
 import { askHandOver, tellTable } from '../routing/hand-over/participant-client.ts';
 import { ToldTexts } from '../protocol/told-texts.ts';
-import { LatestOnly } from './latest-only.ts';
+import { LatestOnly } from '../base/latest-only.ts';
 import type { HandOverActivity } from './observation.ts';
 import { PostponedSlots } from './postponed-slots.ts';
 
@@ -69,14 +70,14 @@ export async function tellEverybody(
   const enough = new AbortController();
   const all = needed.map(tell);
   const rest = Promise.all(others.map(tell));
-  const patience = sleep(TELL_PATIENCE_MS, undefined, { signal: enough.signal }).catch(() => undefined);
+  const patience = sleep(TELL_PATIENCE_MS, enough.signal);
   await Promise.all([...all, Promise.race([rest, patience])]);
   enough.abort();
 }
 
 /** The processors are for those who serve: all users are slower while slots move, not only those who wait for theirs. */
 async function rest(ms: number, end: AbortSignal): Promise<void> {
-  await sleep(Math.min(ms, LONGEST_REST_MS), undefined, { signal: end }).catch(() => undefined);
+  await sleep(Math.min(ms, LONGEST_REST_MS), end);
 }
 
 export class HandOverWork {

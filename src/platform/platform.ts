@@ -2,7 +2,7 @@
  * What the controller needs of the place where an application runs. The controller decides, a
  * platform observes and carries out; it keeps no wishes of its own.
  */
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';

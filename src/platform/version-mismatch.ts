@@ -1,5 +1,5 @@
 /** Whether the command line, the controller and the charts are the same Holdfast, and what to say if not. Pure. */
-import type { Build } from './own-build.ts';
+import type { Build } from '../base/own-build.ts';
 
 /** The releases before 0.3.0 don't report a version, and their charts and images are all tagged 0.1.0. */
 export const UNREPORTED = '0.1.0 or 0.2.0';

@@ -3,7 +3,7 @@
  * changes often is told by `table-changes.ts`.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { SLOTS } from './slot.ts';
 import { NOBODY, type Member, type ToldTable } from './told-table.ts';
 

@@ -2,10 +2,10 @@
  * Why a user is where they are: the owner by the table, and the pin that wins over it while the
  * session that it stands for is in use.
  */
-import { defined } from '../app/defined.ts';
-import { UserError } from '../app/failure.ts';
+import { defined } from '../base/defined.ts';
+import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
-import { duration } from '../app/words.ts';
+import { duration } from '../base/format.ts';
 import { isCopied } from './hand-over/copied-table.ts';
 import { NOBODY, ownerOfSlot } from './owner-table.ts';
 import { slotOf } from '../protocol/slot.ts';

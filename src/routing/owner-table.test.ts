@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { decodeTable, encodeTable, movedSlots, NOBODY, ownerOf } from './owner-table.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
 import type { OwnerTable } from './owner-table.ts';

@@ -6,8 +6,8 @@
  */
 import { endianness } from 'node:os';
 import { z } from 'zod';
-import { defined } from '../app/defined.ts';
-import { OperationError } from '../app/failure.ts';
+import { defined } from '../base/defined.ts';
+import { OperationError } from '../base/errors.ts';
 import type { TableKind } from '../app/model.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
 import { eachCommonStretch, eachStretch, lengthOf, slotsOf, type Stretch } from './stretch.ts';

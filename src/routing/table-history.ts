@@ -4,7 +4,7 @@
  * there is room also which slots moved, so that the last moves of one slot can be told.
  */
 import { z } from 'zod';
-import { defined } from '../app/defined.ts';
+import { defined } from '../base/defined.ts';
 import { ownerOfSlot, type OwnerTable } from './owner-table.ts';
 import {
   flowsOf,

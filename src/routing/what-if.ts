@@ -2,8 +2,8 @@
  * What would become of a user, and of all the others, if instances were added or removed: the table that would follow
  * from the one in force, made as the controller would make it. Pure.
  */
-import { UserError } from '../app/failure.ts';
-import { counted } from '../app/words.ts';
+import { UserError } from '../base/errors.ts';
+import { counted } from '../base/format.ts';
 import { isCopied } from './hand-over/copied-table.ts';
 import { expectedTable } from './hand-over/expected-table.ts';
 import { tableOfNobody } from './hand-over/after-hand-over.ts';

@@ -1,5 +1,5 @@
 /** What `scale` and `restart` may ask for. Pure. */
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import type { App, Service } from '../app/model.ts';
 
 /** @throws UserError when there is none of this name */

@@ -1,5 +1,5 @@
 /** What is known of the load of instances, and how many of them it needs. Pure. */
-import { defined } from '../app/defined.ts';
+import { defined } from '../base/defined.ts';
 import type { Service } from '../app/model.ts';
 
 /** Of one instance. What is not known, or not asked for, is left out. */

@@ -5,7 +5,7 @@
  * template must be ready before an old one goes.
  */
 import type { InstanceObservation } from '../platform/observation.ts';
-import { restartsIn } from './backoff.ts';
+import { restartsIn } from '../base/backoff.ts';
 
 export interface RolloutWanted {
   readonly service: string;

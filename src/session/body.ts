@@ -1,7 +1,7 @@
 /** Bodies of the protocol's requests, bounded, and read as they come. */
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 
 /** The most that one import may have. */
 export const BODY_BYTES = 64 * 1024 * 1024;

@@ -1,7 +1,7 @@
 /** Passes a request on to the slot's owner as it comes, one hop at most. Who passes it on has not run it. */
 import { request as send, type Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { socketHost } from '../app/host-and-port.ts';
+import { socketHost } from '../base/host-and-port.ts';
 import type { QuietPeers } from './quiet-peers.ts';
 import { answerPlainly, refuseUpgrade } from './unavailable.ts';
 

@@ -1,7 +1,7 @@
 /** The interface of an instance for the controller and for other instances: a port of its own, never routed to users. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import { jsonLines, parse, readText, TooMuchError } from './body.ts';
 import type { CarriedSession, CopyAnswer, Import } from './carried.ts';
 import { now, type HandOverRequest, type Instance } from './instance.ts';

@@ -6,7 +6,7 @@
  */
 import type { ClientRequest } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { socketHost } from '../app/host-and-port.ts';
+import { socketHost } from '../base/host-and-port.ts';
 
 /** Nothing has come for so long. */
 const QUIET_MS = 2000;

@@ -1,6 +1,6 @@
 /** What an instance is told at its start, by its environment; read in one place, when the process begins. */
 import { readFileSync } from 'node:fs';
-import { UserError } from '../app/failure.ts';
+import { UserError } from '../base/errors.ts';
 import type { UserKey } from '../app/model.ts';
 import { parseKeySource } from '../protocol/request-key.ts';
 

@@ -1,5 +1,5 @@
 /** The form of a session's value: its JSON text, its version, and the upgrade from older versions. Pure. */
-import { OperationError, UserError } from '../app/failure.ts';
+import { OperationError, UserError } from '../base/errors.ts';
 import type { CarriedSession } from './carried.ts';
 
 /** The longest value, in characters of JSON. */

@@ -1,5 +1,5 @@
 /** Copies and imports as lines of JSON, as docs/hand-over.md writes them. */
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from '../base/errors.ts';
 import type { CarriedSession, Copy, CopyEntry, Import } from './carried.ts';
 
 type Fields = Readonly<Record<string, unknown>>;

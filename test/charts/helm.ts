@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseAllDocuments } from 'yaml';
-import { isMap, valueAt } from '../../src/app/raw-value.ts';
+import { isMap, valueAt } from '../../src/base/raw-value.ts';
 import { inSoak } from '../support/soak.ts';
 
 const ALL = ['helm3', 'helm4'] as const;

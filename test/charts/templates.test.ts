@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../src/app/parse.ts';
-import { valueAt } from '../../src/app/raw-value.ts';
+import { valueAt } from '../../src/base/raw-value.ts';
 import { ciValues } from './ci-values.ts';
 import { helm, HELMS, podIn, template, type KubernetesObject } from './helm.ts';
 

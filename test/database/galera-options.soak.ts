@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { test } from 'node:test';
 import { evsTimeouts } from '../../src/database/galera/options.ts';
-import { requireProgram } from '../../src/platform/programs.ts';
+import { requireProgram } from '../../src/base/programs.ts';
 import { asMigrator, begin } from './by-topology.ts';
 import { connected } from './connected.ts';
 import { ReplicatedDatabase } from './replicated.ts';

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { programVersion } from '../../src/database/server/server-version.ts';
-import { requireProgram } from '../../src/platform/programs.ts';
+import { requireProgram } from '../../src/base/programs.ts';
 import { passWith } from '../support/other-programs.ts';
 import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
 

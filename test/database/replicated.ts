@@ -10,7 +10,7 @@ import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/gale
 import { FileLeaseStore } from '../../src/database/replication/file-lease-store.ts';
 import type { Lease } from '../../src/database/replication/lease.ts';
 import type { MemberState } from '../../src/database/replication/member-parts.ts';
-import { isAlive, type ProcessIdentity } from '../../src/platform/process-identity.ts';
+import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { keepLog } from '../support/kept-logs.ts';
 import { asKnownTo, placeMember, type Differences, type Placed } from './placed.ts';
 import { startVerb, until, type Verb } from './verb.ts';

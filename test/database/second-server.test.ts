@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { requireProgram } from '../../src/platform/programs.ts';
+import { requireProgram } from '../../src/base/programs.ts';
 import { databaseAnswers, startMariadb } from '../support/mariadb.ts';
 
 test('a second server on the same data ends by itself and the first one goes on', async () => {

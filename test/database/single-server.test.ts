@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../src/app/failure.ts';
+import { OperationError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { initialiseDataFolder } from '../../src/database/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { open, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { isAlive, type ProcessIdentity } from '../../src/platform/process-identity.ts';
+import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { begin } from './by-topology.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';

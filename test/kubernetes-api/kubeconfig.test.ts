@@ -3,7 +3,7 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../src/app/failure.ts';
+import { UserError } from '../../src/base/errors.ts';
 import { inClusterConnection, type Environment } from '../../src/platform/kubernetes/api/connection.ts';
 import { kubeconfigConnection } from '../../src/platform/kubernetes/api/kubeconfig.ts';
 

@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { valueAt } from '../../src/app/raw-value.ts';
+import { valueAt } from '../../src/base/raw-value.ts';
 import { AppFolder } from '../support/app-folder.ts';
 
 const SHOP = `name: shop

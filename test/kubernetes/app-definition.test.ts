@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { stringify } from 'yaml';
-import { valueAt } from '../../src/app/raw-value.ts';
+import { valueAt } from '../../src/base/raw-value.ts';
 import type { KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
 import type { Status } from '../../src/controller/status.ts';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';

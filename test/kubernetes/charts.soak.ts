@@ -1,7 +1,7 @@
 /** The charts of Holdfast and of applications on a real API server: installed, changed, removed, and the rights they give. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { valueAt } from '../../src/app/raw-value.ts';
+import { valueAt } from '../../src/base/raw-value.ts';
 import { exampleSpec } from '../charts/ci-values.ts';
 import { helm, HELMS, type HelmVersion } from '../charts/helm.ts';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';

@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { version } from '../../src/platform/own-build.ts';
+import { version } from '../../src/base/own-build.ts';
 import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { buildImages } from './support/cluster.ts';

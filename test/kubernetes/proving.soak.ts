@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { valueAt } from '../../src/app/raw-value.ts';
+import { valueAt } from '../../src/base/raw-value.ts';
 import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../cluster/until.ts';

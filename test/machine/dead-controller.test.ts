@@ -12,7 +12,7 @@ import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
 import { soak } from '../support/soak.ts';
-import { identify } from '../../src/platform/process-identity.ts';
+import { identify } from '../../src/base/process-identity.ts';
 
 const file = `name: app
 services:

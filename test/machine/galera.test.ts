@@ -9,7 +9,7 @@ import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import type { Status } from '../../src/controller/status.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { GROUP_CERTIFICATE, makeGroupCertificate } from '../../src/database/galera/group-certificate.ts';
-import { isAlive, type ProcessIdentity } from '../../src/platform/process-identity.ts';
+import { isAlive, type ProcessIdentity } from '../../src/base/process-identity.ts';
 import { assertOrderAndTime } from '../database/order-and-time.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';

@@ -11,7 +11,7 @@ import { controllerBuild } from '../../src/cli/control-client.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { environmentOf } from '../../src/platform/machine/lock-holder.ts';
 import { controlSocket } from '../../src/platform/machine/state-folder.ts';
-import { version } from '../../src/platform/own-build.ts';
+import { version } from '../../src/base/own-build.ts';
 import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { checkOut, copyOfProgram, RELEASED, UNSTAMPED, UNVERSIONED } from '../support/released.ts';

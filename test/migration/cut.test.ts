@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { OperationError } from '../../src/app/failure.ts';
+import { OperationError } from '../../src/base/errors.ts';
 import { startMariadb, testAccounts, type TestServer } from '../support/mariadb.ts';
 import { countingFiles, requireAppliedOnce } from './counting-set.ts';
 import { countOf, seeded, tellCount } from './counts.ts';

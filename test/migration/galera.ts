@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';
-import { requireProgram } from '../../src/platform/programs.ts';
+import { requireProgram } from '../../src/base/programs.ts';
 import { freePort } from '../support/free-port.ts';
 import { startMariadb, testAccounts } from '../support/mariadb.ts';
 

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { OperationError } from '../../src/app/failure.ts';
+import { OperationError } from '../../src/base/errors.ts';
 import { MigrationFailure } from '../../src/migration/migration-failure.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { OperationError } from '../../src/app/failure.ts';
+import { OperationError } from '../../src/base/errors.ts';
 import { migrationStatus } from '../../src/migration/migration-status.ts';
 import { until } from '../database/verb.ts';
 import { startMariadb, type TestServer } from '../support/mariadb.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
-import { OperationError, UserError } from '../../src/app/failure.ts';
+import { OperationError, UserError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { schemaFingerprint } from '../../src/migration/fingerprint.ts';
 import { lockName } from '../../src/migration/lock-name.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { UserError } from '../../src/app/failure.ts';
+import { UserError } from '../../src/base/errors.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { flywayChecksum } from '../../src/migration/take-over/flyway-checksum.ts';
 import {

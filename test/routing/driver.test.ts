@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
-import { OperationError, UserError } from '../../src/app/failure.ts';
+import { OperationError, UserError } from '../../src/base/errors.ts';
 import { checkConfig } from '../../src/routing/router/check-config.ts';
 import type { OwnerTable } from '../../src/routing/owner-table.ts';
 import {

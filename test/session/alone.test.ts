@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../src/app/failure.ts';
+import { UserError } from '../../src/base/errors.ts';
 import { createSessions, type SessionHandler, type Sessions } from '../../src/session/sessions.ts';
 import { settingsFrom } from '../../src/session/settings.ts';
 import type { SessionOptions } from '../../src/session/value-format.ts';

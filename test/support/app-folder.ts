@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { controlClient } from '../../src/cli/control-client.ts';
 import type { Status } from '../../src/controller/status.ts';
-import { MARK } from '../../src/platform/process-identity.ts';
+import { MARK } from '../../src/base/process-identity.ts';
 import { controlSocket, stateFolder, type StateFolder } from '../../src/platform/machine/state-folder.ts';
 import { eventually } from './haproxy.ts';
 import { keepLog } from './kept-logs.ts';

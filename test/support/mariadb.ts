@@ -14,7 +14,7 @@ import { accountsSql, adminUser, type DatabaseAccounts } from '../../src/databas
 import { connectionUrl } from '../../src/database/connection-url.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../../src/database/data-folder.ts';
 import { probeDatabase } from '../../src/database/probe.ts';
-import { requireProgram } from '../../src/platform/programs.ts';
+import { requireProgram } from '../../src/base/programs.ts';
 import { singleServer, type SingleServer } from '../../src/database/single-server.ts';
 import { keepLog } from './kept-logs.ts';
 import { freePort } from './free-port.ts';

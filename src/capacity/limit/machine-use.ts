@@ -1,5 +1,5 @@
 /** What was used between two looks at the machine. Pure. */
-import type { MachineCounters, PartCounters } from '../../platform/process-usage.ts';
+import type { MachineCounters, PartCounters } from '../../base/process-usage.ts';
 
 export interface PartUse {
   readonly name: string;

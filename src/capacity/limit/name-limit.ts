@@ -1,5 +1,5 @@
 /** Names what was used up when the target was missed, from what was measured at that time. Pure. */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { StageResult } from '../../load/load.ts';
 import type { DatabaseUse } from '../../database/activity/database-use.ts';
 import type { MachineUse, PartUse } from './machine-use.ts';

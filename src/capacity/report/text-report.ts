@@ -1,5 +1,5 @@
 /** The answer as it is printed: the sentence, the knee, what was used, and what to change first. Pure. */
-import { printable } from '../../app/words.ts';
+import { printable } from '../../base/format.ts';
 import { limitWords } from '../limit/limit.ts';
 import type { Measured, Tried } from '../measure-capacity.ts';
 import { leftOutText } from '../../load/scenario/left-out.ts';

@@ -1,5 +1,5 @@
 /** The answer in words. Pure. */
-import { counted } from '../../app/words.ts';
+import { counted } from '../../base/format.ts';
 import type { Database } from '../../app/model.ts';
 import { limitWords } from '../limit/limit.ts';
 import type { Measured, Tried } from '../measure-capacity.ts';

@@ -1,7 +1,7 @@
 /** The load of `capacity`, and what is used while it counts. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { App } from '../../app/model.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Load } from '../../load/load.ts';
 import type { StagePlan } from '../../load/messages.ts';
 import type { Observed } from '../../capacity/limit/name-limit.ts';
@@ -10,7 +10,7 @@ import { machineUse } from '../../capacity/limit/machine-use.ts';
 import { DatabaseWatch } from '../../database/activity/database-watch.ts';
 import { connectionOptions } from '../../database/connection-url.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
-import { readMachine, type Part } from '../../platform/process-usage.ts';
+import { readMachine, type Part } from '../../base/process-usage.ts';
 import { withUsers, type UsersPlace } from '../load/played-users.ts';
 import type { TestedApplication } from '../load/tested-application.ts';
 

@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { loadApp, locateApp } from '../../app/load.ts';
 import { serveLoad } from '../../load/load-process.ts';
 import { measureCapacity, type Progress } from '../../capacity/measure-capacity.ts';

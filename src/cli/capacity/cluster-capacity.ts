@@ -1,6 +1,6 @@
 /** Measures an application on a cluster, with users who are played in a pod of it. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
+import { sleepOrThrow } from '../../base/sleep.ts';
 import type { MachineUse } from '../../capacity/limit/machine-use.ts';
 import { fullestNode, type NodeUsage } from '../../platform/kubernetes/verbs/pod-usage.ts';
 import type { Doing, Measure } from './capacity-load.ts';
@@ -26,7 +26,7 @@ export async function onCluster(options: TestOptions, context: VerbContext, meas
       tryStage: async (plan) => {
         const [stage, database] = await Promise.all([
           ask('stage', plan),
-          sleep(plan.settle, undefined, { signal }).then(
+          sleepOrThrow(plan.settle, signal).then(
             () => clusterDatabaseUse({ ...users, ask, signal }, plan.measure),
             () => undefined,
           ),

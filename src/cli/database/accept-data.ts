@@ -1,13 +1,13 @@
 /** `database switchover` for a single server: it has no other server to switch to, but the user can accept data that it refuses. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { ApplicationControl } from '../../controller/control.ts';
 import type { Status } from '../../controller/status.ts';
 import type { DataStamp } from '../../database/data-stamp.ts';
 import { acceptance, isMismatchProblem } from '../../database/server/data-record.ts';
-import { writeJson } from '../../platform/json-file.ts';
+import { writeJson } from '../../base/files.ts';
 import { NotRunning } from '../control-client.ts';
 import { print, printJson } from '../output.ts';
 import type { VerbContext } from '../verb.ts';

@@ -2,7 +2,7 @@
  * What only the agents of a database on a cluster know: position, lag and trouble of each server. That changes with every write, so the
  * App does not have it. They are asked through the API server, which not everybody may do.
  */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import type { Status } from '../../controller/status.ts';
 import type { AgentState } from '../../database/agent/agent-state.ts';

@@ -1,6 +1,6 @@
 /** The steps by which a running database gets other passwords, which each platform carries out. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 
 /** Each step resolves when every server knows of it. A change that was broken off is gone on with. */
 export interface ChangingPasswords {

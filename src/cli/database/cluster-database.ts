@@ -1,5 +1,5 @@
 /** The database of an application on a cluster, for `holdfast database`. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { appFromData } from '../../app/parse.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import type { Status } from '../../controller/status.ts';

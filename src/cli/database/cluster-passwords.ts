@@ -1,5 +1,5 @@
 /** The passwords of a database on a cluster, in its Secrets, as they are changed while it runs. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import { migratorUser } from '../../database/accounts.ts';

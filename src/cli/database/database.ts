@@ -1,6 +1,6 @@
 /** `database`: the servers of the application's database, their addresses, and who takes writes. */
 import { join } from 'node:path';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { migratorUser, serviceUser } from '../../database/accounts.ts';
@@ -12,7 +12,7 @@ import type { Lease } from '../../database/replication/lease.ts';
 import type { LeaseStore } from '../../database/replication/lease-store.ts';
 import { outlook, type Outlook } from '../../database/replication/outlook.ts';
 import type { DatabaseMember } from '../../platform/observation.ts';
-import { readIfThere } from '../../platform/json-file.ts';
+import { readIfThere } from '../../base/files.ts';
 import { DATABASE_PROXY, isDatabaseServer } from '../../platform/machine/process-record.ts';
 import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
 import { survivors } from '../../platform/machine/survivors.ts';

@@ -13,7 +13,7 @@ import {
 import { connectionUrl } from '../../database/connection-url.ts';
 import { GROUP_CERTIFICATE } from '../../database/galera/group-certificate.ts';
 import { probeDatabase, type DatabaseAnswer } from '../../database/probe.ts';
-import { writeFileSafely } from '../../platform/json-file.ts';
+import { writeFileSafely } from '../../base/files.ts';
 import { isDatabaseServer } from '../../platform/machine/process-record.ts';
 import type { StateFolder } from '../../platform/machine/state-folder.ts';
 import { survivors } from '../../platform/machine/survivors.ts';

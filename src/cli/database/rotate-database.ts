@@ -1,6 +1,6 @@
 /** `database rotate`: other passwords for the accounts of the database, and another certificate for its servers, while all runs. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { ApplicationControl, ShownStatus } from '../../controller/control.ts';
 import { change } from '../change.ts';
 import type { ChangingPasswords } from './changing-passwords.ts';
@@ -55,7 +55,7 @@ async function haveLeft(
     if (left === '') return true;
     if (told !== left) print(context, `Waits until the users of ${left} are gone`, 'stderr');
     told = left;
-    await sleep(control.pace, undefined, { signal: context.interrupted }).catch(() => undefined);
+    await sleep(control.pace, context.interrupted);
   }
   return false;
 }

@@ -1,6 +1,6 @@
 /** `database switchover`: a planned change of the primary, or the operator's choice of the data when Holdfast cannot prove the newest. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { sleepOrThrow } from '../../base/sleep.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import type { LeaseStore } from '../../database/replication/lease-store.ts';
 import type { DatabaseMember } from '../../platform/observation.ts';
@@ -86,7 +86,7 @@ async function followed(
       if (lease.obstacle !== null && lease.obstacle !== said)
         print(context, `waiting: ${lease.obstacle}`, 'stderr');
       said = lease.obstacle;
-      await sleep(LOOK_INTERVAL, undefined, { signal: context.interrupted });
+      await sleepOrThrow(LOOK_INTERVAL, context.interrupted);
     }
   } catch (error) {
     await withdraw(store, to);

@@ -1,8 +1,8 @@
 /** A release that never gets ready, on a cluster: Holdfast has to take it back by itself. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
-import { valueAt } from '../../app/raw-value.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { changeApp, readApp, type AppChange } from '../../platform/kubernetes/verbs/app-access.ts';

@@ -1,5 +1,5 @@
 /** A member's disk on a cluster. The StatefulSet makes a new claim and a new pod in place of those that are deleted. */
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
 import { RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';

@@ -1,6 +1,6 @@
 /** What each drill does to an application on a cluster. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { App } from '../../app/model.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { InstanceStatus } from '../../controller/status.ts';
 import type { DrillName } from '../../drill/drills.ts';
 import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';

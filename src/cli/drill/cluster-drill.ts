@@ -1,5 +1,5 @@
 /** Drills an application on a cluster, with users who are played in a pod of it. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import { unlessInterrupted, type Writes } from '../../drill/writes.ts';
 import type { DrillLoad } from '../../drill/run-drill.ts';
 import type { PlayCalls } from '../../load/remote/play-calls.ts';

@@ -1,6 +1,6 @@
 /** The application while it is drilled: how it is, and whether it is whole again. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { App } from '../../app/model.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { ApplicationControl } from '../../controller/control.ts';
 import type { ServiceStatus, Status } from '../../controller/status.ts';
 import { Interrupted } from '../../load/interrupted.ts';
@@ -37,7 +37,7 @@ export async function whole(
     // Its controller may just be away.
     status = (await control.status('full').catch(() => undefined)) ?? status;
     if (status !== undefined && isWhole(status) && isSo(status)) return { status };
-    await sleep(control.pace, undefined, { signal: limit }).catch(() => undefined);
+    await sleep(control.pace, limit);
   }
   if (interrupted.aborted) throw new Interrupted();
   const why = status === undefined ? 'its controller does not answer' : describeProblems(status);

@@ -1,12 +1,12 @@
 /** What drills do to the database. A platform only says how the processes of a server are reached. */
 import { isDeepStrictEqual } from 'node:util';
-import { counted } from '../../app/words.ts';
+import { counted } from '../../base/format.ts';
 import type { Status } from '../../controller/status.ts';
 import type { DrillName } from '../../drill/drills.ts';
 import { killMigrator, type KilledMigrator } from '../../drill/killed-migrator.ts';
 import { standStill, withoutRoom, type PassingFault } from '../../drill/passing-faults.ts';
 import type { DatabaseMember } from '../../platform/observation.ts';
-import { ownProgram } from '../../platform/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 import { NothingToHarm, untilWritten, type Drilled, type Harm } from './drill-harm.ts';
 import type { VerbContext } from '../verb.ts';
 

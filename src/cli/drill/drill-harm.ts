@@ -1,5 +1,5 @@
 /** What a drill does to an application, wherever that runs, and what is the same on each platform. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import type { InstanceStatus, Status } from '../../controller/status.ts';
 import type { Lease } from '../../database/replication/lease.ts';

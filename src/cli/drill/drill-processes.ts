@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { socketHost } from '../../app/host-and-port.ts';
+import { socketHost } from '../../base/host-and-port.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { PassingFault } from '../../drill/passing-faults.ts';
 
 /** Ends a process and everything that was started with it, as a crash does: each leads a session of its own. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { Status } from '../../controller/status.ts';
 import type { Drilled } from './drill-harm.ts';
 import { scale } from './drill-scale.ts';

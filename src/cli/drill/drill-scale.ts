@@ -1,6 +1,6 @@
 /** A service gets another number of instances, and then the one that it had. */
-import { UserError } from '../../app/failure.ts';
-import { counted } from '../../app/words.ts';
+import { UserError } from '../../base/errors.ts';
+import { counted } from '../../base/format.ts';
 import type { ServiceStatus, Status } from '../../controller/status.ts';
 import { whole } from './drill-application.ts';
 import { allAreReady, NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';

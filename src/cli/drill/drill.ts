@@ -1,5 +1,5 @@
 /** `drill`: shows on a running application, with users at work, that nothing is lost when something dies. */
-import { messageOf, UserError } from '../../app/failure.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
 import { drillsOn, type Drill } from '../../drill/drills.ts';
 import { NumberedWrites } from '../../drill/numbered-writes.ts';

@@ -2,9 +2,9 @@
  * Kills the controller of this machine, and starts another one with the shell that it was started with. That is an `up`, which must
  * change nothing: what later calls of `up` took from their shells is known to the running controller alone.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, UserError } from '../../app/failure.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { MachineControl } from '../../controller/control.ts';
 import { holderOf, type StartedProcess } from '../../platform/machine/lock-holder.ts';
 import { fileSettings } from '../../platform/machine/settings-file.ts';
@@ -33,7 +33,7 @@ export async function killController(place: ControlledPlace, { options, context 
       const controller = await replaceable(place);
       const lease = undoneBy(['up', '--detach', ...options], controller.env);
       process.kill(controller.pid, 'SIGKILL');
-      await sleep(WITHOUT_CONTROLLER, undefined, { signal: context.interrupted }).catch(() => undefined);
+      await sleep(WITHOUT_CONTROLLER, context.interrupted);
       return (await lease.undo()) === 0 ? undefined : 'no other controller could be started: holdfast up';
     },
   };

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
-import { ownProgram } from '../../platform/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 export interface Lease {
   /** Undoes it now. @returns the exit code of the verb */

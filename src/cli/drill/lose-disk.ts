@@ -1,5 +1,5 @@
 /** The drill in which the primary loses its disk. A platform only says how a disk is lost. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import type { Status } from '../../controller/status.ts';
 import type { Lease } from '../../database/replication/lease.ts';
 import { outlook } from '../../database/replication/outlook.ts';

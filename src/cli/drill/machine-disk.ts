@@ -6,7 +6,7 @@ import { historyFile } from '../../database/replication/agent-server.ts';
 import { serverPaths } from '../../database/single-server.ts';
 import { memberFolder } from '../../platform/machine/member-processes.ts';
 import type { StateFolder } from '../../platform/machine/state-folder.ts';
-import { identify } from '../../platform/process-identity.ts';
+import { identify } from '../../base/process-identity.ts';
 import { killAll } from './drill-processes.ts';
 import type { MemberDisk } from './lose-disk.ts';
 

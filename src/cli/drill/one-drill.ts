@@ -1,8 +1,8 @@
 /** Carries one drill out on an application. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
-import { messageOf, OperationError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { messageOf, OperationError } from '../../base/errors.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Status } from '../../controller/status.ts';
 import { DRILL_SCHEMA } from '../../database/accounts.ts';
 import { outlook } from '../../database/replication/outlook.ts';

@@ -1,5 +1,5 @@
 /** The ledger of an application on a cluster, asked through the API server, which not everybody may do. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
 import { TOKEN_HEADER } from '../../ledger/service/forward.ts';

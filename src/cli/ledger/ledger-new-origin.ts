@@ -1,5 +1,5 @@
 /** `ledger new-origin` lets logs continue from what the database has, after it has named the receipts that this gives up. */
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { parseCheckpoint } from '../../ledger/checkpoint.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';

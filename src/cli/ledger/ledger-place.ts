@@ -1,9 +1,9 @@
 /** Which ledger a verb is about, and which key has signed its checkpoints. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
-import { readIfThere } from '../../platform/json-file.ts';
+import { readIfThere } from '../../base/files.ts';
 import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
 import { ledgerFiles, ledgerUrl } from '../../platform/machine/prepared-ledger.ts';
 import { LEDGER } from '../../platform/machine/process-record.ts';

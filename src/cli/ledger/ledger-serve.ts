@@ -1,5 +1,5 @@
 /** `ledger serve`: a process of the ledger, on a machine or in a pod. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { ledgerSettings } from '../../ledger/service/ledger-settings.ts';

@@ -1,9 +1,9 @@
 /** `ledger verify` checks a whole log by its entries, its checkpoints and the public key. */
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { messageOf, UserError } from '../../app/failure.ts';
-import { fileText } from '../../app/file-text.ts';
-import { counted } from '../../app/words.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
+import { fileText } from '../../base/file-text.ts';
+import { counted } from '../../base/format.ts';
 import {
   openCheckpoint,
   parseCheckpoint,

@@ -1,7 +1,7 @@
 /** `ledger append`, `tail`, `prove`, `checkpoint`, `key`, `erase`: the application's logs from the command line. */
 import { isUtf8 } from 'node:buffer';
-import { OperationError, UserError } from '../../app/failure.ts';
-import { printable } from '../../app/words.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { printable } from '../../base/format.ts';
 import { parseCheckpoint } from '../../ledger/checkpoint.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
 import { LedgerConflictError, LedgerRefusedError } from '../../ledger/client/ledger-error.ts';

@@ -1,6 +1,6 @@
 /** Users who are played in a pod of the application's cluster, for a verb that runs elsewhere. */
 import { randomBytes } from 'node:crypto';
-import { abortable } from '../../app/abortable.ts';
+import { abortable } from '../../base/abortable.ts';
 import type { App } from '../../app/model.ts';
 import { Interrupted } from '../../load/interrupted.ts';
 import { CALL_TOKEN } from '../../load/remote/calls-api.ts';

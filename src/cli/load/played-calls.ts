@@ -1,5 +1,5 @@
 /** What the pod that plays users is asked, carried out. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { watchFor } from '../../database/activity/database-watch.ts';
 import { watchProof } from '../../database/activity/watch-request.ts';
 import { connectionOptions, parseConnectionUrl } from '../../database/connection-url.ts';

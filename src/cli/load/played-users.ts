@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { Load } from '../../load/load.ts';
 import { withData } from '../../load/prepared-data.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
-import { ownProgram } from '../../platform/own-program.ts';
+import { ownProgram } from '../../base/own-program.ts';
 
 /** One process makes load for this many processors: it is light beside what it asks for. */
 const PROCESSORS_FOR_ONE = 4;

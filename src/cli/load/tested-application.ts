@@ -1,8 +1,8 @@
 /** The running application as it is tested: where its users and its database are, and which processes it is. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
-import type { Part } from '../../platform/process-usage.ts';
+import type { Part } from '../../base/process-usage.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { ShownStatus } from '../../controller/control.ts';
 import { adminUser, migratorUser } from '../../database/accounts.ts';
 import { databaseOf } from '../application-database.ts';
@@ -72,7 +72,7 @@ export async function readyStatus(options: CommonOptions, context: VerbContext):
       throw new UserError(
         status === undefined ? 'the application is just being started' : describeProblems(status, options),
       );
-    await sleep(control.pace, undefined, { signal: limit }).catch(() => undefined);
+    await sleep(control.pace, limit);
   }
 }
 

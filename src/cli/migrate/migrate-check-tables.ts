@@ -1,6 +1,6 @@
 /** `migrate check-tables`: which tables of a live database are unsafe on several servers. */
 import type { RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { migratorUser } from '../../database/accounts.ts';
 import { tablesIn, tablesQuery } from '../../database/tables/read-tables.ts';
 import { describeProblem, tableProblems } from '../../database/tables/table-safety.ts';

@@ -1,6 +1,6 @@
 /** The verbs of `migrate`, as they are written on the command line. */
 import type { Command } from 'commander';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { Located } from '../application-database.ts';
 import type { AddVerb, CommonOptions, VerbContext } from '../verb.ts';
 import type { MigrateLintOptions } from './migrate-lint.ts';

@@ -1,7 +1,7 @@
 /** What the verbs of `migrate` need that work on a database alone, with DATABASE_URL and a folder. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import { separateUrls } from '../../database/connection-url.ts';
 import { needsPerson } from '../../migration/migration-failure.ts';
 import type { ShadowSettings } from '../../migration/shadow/performed-rehearsal.ts';

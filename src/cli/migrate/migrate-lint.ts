@@ -1,13 +1,13 @@
 /** `migrate lint`: what the pending migrations would do to the version that runs. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UserError } from '../../app/failure.ts';
+import { errorCode, UserError } from '../../base/errors.ts';
 import { describeReport, githubAnnotations, problemAnnotations } from '../../migration/lint/lint-report.ts';
 import { lintMigrations, type LintOptions, type LintReport } from '../../migration/lint/lint-migrations.ts';
 import { parseRecording, recordingName, type Recording } from '../../migration/lint/recording.ts';
 import { WrongMigrations } from '../../migration/migration-failure.ts';
 import { readMigrations } from '../../migration/source.ts';
-import { readIfThere } from '../../platform/json-file.ts';
+import { readIfThere } from '../../base/files.ts';
 import { shadowSettings } from './migrate-database.ts';
 import { EXIT_FAILED, EXIT_UNTRIED, print, printJson } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
@@ -103,7 +103,7 @@ async function readRecording(path: string): Promise<Recording> {
   try {
     return parseRecording(path, await readFile(path, 'utf8'));
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
+    const code = errorCode(error);
     if (code !== 'ENOENT' && code !== 'EISDIR') throw error;
     throw new UserError(`there is no recording ${path}: make it, or lint without --recording`);
   }

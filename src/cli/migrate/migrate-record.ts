@@ -14,7 +14,7 @@ import {
   type RecordProgress,
   type StatementRecord,
 } from '../../migration/record/record-statements.ts';
-import { readIfThere, writeFileSafely } from '../../platform/json-file.ts';
+import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { recordPlace } from '../application-database.ts';
 import { durationOf } from '../duration-option.ts';
 import { print, printJson } from '../output.ts';

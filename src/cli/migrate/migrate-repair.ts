@@ -1,5 +1,5 @@
 /** `migrate repair`: a human says what has become of a statement that was interrupted. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { ownName } from '../../migration/lease.ts';
 import { describeProgress } from '../../migration/progress.ts';
 import { repairMigration } from '../../migration/repair.ts';

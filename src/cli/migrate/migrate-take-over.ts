@@ -1,5 +1,5 @@
 /** `migrate take-over` and `baseline`: the beginning with a database that exists already. */
-import { counted } from '../../app/words.ts';
+import { counted } from '../../base/format.ts';
 import { ownName } from '../../migration/lease.ts';
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
 import {

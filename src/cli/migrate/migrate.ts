@@ -4,10 +4,10 @@
  * only a running application needs is loaded only then: an init container starts beside every instance.
  */
 import { writeFile } from 'node:fs/promises';
-import { UserError } from '../../app/failure.ts';
-import { parseDuration } from '../../app/units.ts';
+import { UserError } from '../../base/errors.ts';
+import { parseDuration } from '../../base/units.ts';
 import type { Status } from '../../controller/status.ts';
-import { counted } from '../../app/words.ts';
+import { counted } from '../../base/format.ts';
 import { waitForDatabase, type ReportWait } from '../../database/wait.ts';
 import { describeBackfill } from '../../migration/backfill/chunk-progress.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';

@@ -1,6 +1,6 @@
 /** For which topology a command of `migrate` judges tables. */
 import { resolve } from 'node:path';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
 import { hasSeveralServers, type SeveralServers } from '../../app/several-servers.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';

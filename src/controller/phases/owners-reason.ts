@@ -1,5 +1,5 @@
 /** Why the next owner table differs from the one in force, for people: who has come, who goes, who warms up. Pure. */
-import { listed } from '../../app/words.ts';
+import { listed } from '../../base/format.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { Member } from '../../routing/tables/member.ts';

@@ -2,7 +2,7 @@
  * The owner table of a service whose instances hand sessions over: told to all, changed a step at a time.
  * An instance keeps what it has until somebody else has it; one that has ended is replaced at once.
  */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { Service } from '../../app/model.ts';
 import { isLeaving } from '../../platform/leaving-members.ts';
 import type { HandOverActivity, InstanceObservation } from '../../platform/observation.ts';

@@ -5,7 +5,7 @@ import {
   type ConnectionOptions,
   type RowDataPacket,
 } from 'mysql2/promise';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import { migratorUser } from '../accounts.ts';
 import { leaveDatabase } from '../leave-database.ts';
 import { databaseUse, type Connection, type DatabaseUse, type ServerCounters } from './database-use.ts';
@@ -77,9 +77,7 @@ export class DatabaseWatch {
         looks.push(
           rows.map((row) => ({ ...row, time: Number(row.time), inTransaction: row.inTransaction === 1 })),
         );
-      await sleep(LOOK_PAUSES[looks.length % LOOK_PAUSES.length], undefined, { signal: end }).catch(
-        () => undefined,
-      );
+      await sleep(LOOK_PAUSES[looks.length % LOOK_PAUSES.length] ?? 0, end);
     }
     return looks;
   }
@@ -129,7 +127,7 @@ export async function watchFor(
 ): Promise<DatabaseUse | undefined> {
   const watch = new DatabaseWatch(server, accounts);
   try {
-    return await watch.until(sleep(ms, undefined, { signal }).catch(() => undefined));
+    return await watch.until(sleep(ms, signal));
   } finally {
     await watch.close();
   }

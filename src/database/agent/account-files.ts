@@ -5,8 +5,8 @@
 import { createHmac } from 'node:crypto';
 import { readdir, readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UserError } from '../../app/failure.ts';
-import { readIfThere } from '../../platform/json-file.ts';
+import { UserError } from '../../base/errors.ts';
+import { readIfThere } from '../../base/files.ts';
 import {
   adminUser,
   heartbeatUser,

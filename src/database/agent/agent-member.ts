@@ -1,10 +1,10 @@
 /** Puts together a member of a database with several servers from what its agent was told. */
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf } from '../../app/failure.ts';
-import { hostAndPort } from '../../app/host-and-port.ts';
+import { messageOf } from '../../base/errors.ts';
+import { hostAndPort } from '../../base/host-and-port.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { sleep } from '../../base/sleep.ts';
 import { current, type DatabaseAccounts } from '../accounts.ts';
 import { endStuck } from '../galera/stuck-copy.ts';
 import { GaleraMember } from '../galera/galera-member.ts';
@@ -256,7 +256,7 @@ export class AgentMember {
       const { topology = this.#topology } = this.#keeper;
       if (topology !== this.#topology) return false;
       if (await this.#mayLead()) return true;
-      await delay(CHANGE_POLL, undefined, { signal }).catch(() => undefined);
+      await sleep(CHANGE_POLL, signal);
     }
     return false;
   }

@@ -1,8 +1,8 @@
 /** What the agent is told by its environment. */
 import { z } from 'zod';
-import { defined } from '../../app/defined.ts';
-import { UserError } from '../../app/failure.ts';
-import { durationIn, textIn, type Environment } from '../../app/environment.ts';
+import { defined } from '../../base/defined.ts';
+import { UserError } from '../../base/errors.ts';
+import { durationIn, textIn, type Environment } from '../../base/environment.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
 
 export interface AgentSettings {

@@ -1,11 +1,11 @@
 /** MariaDB as a child of the agent. The kernel kills it when the agent ends, however that ends. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { corruptionIn } from '../recovery/corruption.ts';
 import { diagnose } from '../server/diagnosis.ts';
 import type { ServerCommand, ServerLife, ServerProcess } from '../server/server-process.ts';
-import { failuresAfter } from '../../scaling/backoff.ts';
+import { failuresAfter } from '../../base/backoff.ts';
 
 export interface ChildParts {
   readonly searchPath: string;

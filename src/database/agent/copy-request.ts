@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { request as requestPlainly, type IncomingMessage } from 'node:http';
 import { request as requestSecurely } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { groupTls } from './group-tls.ts';
 import { MEMBER_HEADER } from './member-client.ts';
 

@@ -1,8 +1,8 @@
 /** The volume that the server works on, which may belong to somebody else, or be in use. */
 import { access, constants, mkdir, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError, UserError } from '../../app/failure.ts';
-import { lockFile, type LockRequest } from '../../platform/file-lock.ts';
+import { errorCode, OperationError, UserError } from '../../base/errors.ts';
+import { lockFile, type LockRequest } from '../../base/file-lock.ts';
 
 /** Makes a folder that is missing. @throws UserError when this user can't write there */
 export async function makeFolder(folder: string): Promise<void> {
@@ -28,7 +28,7 @@ export async function asOwner<T>(folder: string, work: () => Promise<T>): Promis
   try {
     return await work();
   } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
+    const code = errorCode(cause);
     if (!['EACCES', 'EPERM', 'EROFS'].includes(code ?? '')) throw cause;
     throw new UserError(
       `user ${process.getuid?.() ?? ''} can't use ${folder}: mount a writable volume there, whose files belong to the user or group of the container (fsGroup)`,

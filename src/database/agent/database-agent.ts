@@ -7,9 +7,9 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
-import { messageOf } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
 import { provesWatch } from '../activity/watch-request.ts';
@@ -180,7 +180,7 @@ export class DatabaseAgent {
     while (!existsSync(recordFile) && !(await storedData(dataFolder)).hasData) {
       this.#lacksRecord = true;
       this.#tell();
-      await delay(GUARD_INTERVAL_MS, undefined, { signal });
+      await sleepOrThrow(GUARD_INTERVAL_MS, signal);
     }
     this.#lacksRecord = false;
   }
@@ -218,7 +218,7 @@ export class DatabaseAgent {
         await Promise.race([child.exited, isToEnd]);
       }
       this.#tell();
-      await delay(this.#observe().startsIn, undefined, { signal }).catch(() => undefined);
+      await sleep(this.#observe().startsIn ?? 0, signal);
     }
   }
 
@@ -228,7 +228,7 @@ export class DatabaseAgent {
       // What fails here is tried again, and is reported by the next start of the server.
       await guard.poll().catch(() => undefined);
       if (guard.mismatch !== undefined) this.#tell();
-      await delay(GUARD_INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
+      await sleep(GUARD_INTERVAL_MS, signal, { ref: false });
     }
   }
 

@@ -1,5 +1,5 @@
 /** A primary that is to end lets its standby take over before, so that writes hardly pause. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 
 /** How long that may take; ms. */
@@ -16,5 +16,5 @@ export async function handOverFirst(keeper: LeaseKeeper, self: string): Promise<
     const { primary, state, wanted } = keeper.lease ?? {};
     return primary === self ? wanted === null : state === 'active';
   };
-  while (!isOver() && !limit.aborted) await delay(POLL);
+  while (!isOver() && !limit.aborted) await sleep(POLL);
 }

@@ -1,6 +1,6 @@
 /** The members of a database as each of them knows the others: where they are, what they say, and what is written down of them. */
 import { connect } from 'node:net';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { Meeting } from '../replication/lease-store.ts';
 import type { MemberAddress, MemberState } from '../replication/member-parts.ts';
 import type { MemberSettings } from './agent-settings.ts';

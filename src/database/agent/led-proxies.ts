@@ -2,7 +2,7 @@
  * Which proxies were last told that connections for writes belong to this member. Whoever hands over, or comes back after a crash,
  * waits until each of them knows better: until then it leads new clients here, who would read old data.
  */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import { FALL } from '../replication/proxy-config.ts';
 
 /** Each proxy polls five times a second, so one that has not for this long has stopped; ms. */
@@ -33,6 +33,6 @@ export class LedProxies {
 
   /** Resolves when nobody is led here any more, also not by what the agent before this one has said. */
   async withdrawn(): Promise<void> {
-    while (this.count > 0 || this.#clock() < GONE) await delay(POLL);
+    while (this.count > 0 || this.#clock() < GONE) await sleep(POLL);
   }
 }

@@ -4,8 +4,8 @@ import { Agent, request, type IncomingMessage } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
-import { abortable } from '../../app/abortable.ts';
-import { OperationError } from '../../app/failure.ts';
+import { abortable } from '../../base/abortable.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { MemberSettings } from './agent-settings.ts';
 import { groupTls } from './group-tls.ts';
 

@@ -1,5 +1,5 @@
 /** How the members of a database prove to each other who they are: each by an account of its own, and by the certificate that they share. */
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { replicaUser, type Account, type DatabaseAccounts } from '../accounts.ts';
 import type { MemberAddress, Upstream } from '../replication/member-parts.ts';
 import { groupCertificate } from './account-files.ts';

@@ -4,8 +4,8 @@
  */
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf } from '../../app/failure.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
 import { addressCommands, type ProxySpec } from '../replication/proxy-config.ts';
 import { writeProxyFiles } from '../replication/proxy-files.ts';
@@ -42,7 +42,7 @@ export async function runMemberProxy(parts: MemberProxyParts, signal: AbortSigna
     });
     over.abort();
     await told;
-    await delay(AGAIN, undefined, { signal }).catch(() => undefined);
+    await sleep(AGAIN, signal);
   }
 }
 
@@ -64,6 +64,6 @@ async function tellAddresses(
       );
       if (isTold) known.set(id, host);
     }
-    await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
+    await sleep(LOOK_INTERVAL, signal);
   }
 }

@@ -1,6 +1,6 @@
 /** The record of a single server in a pod. The controller writes it, so the mounted file is behind by up to a few minutes. */
 import { join } from 'node:path';
-import { writeJson } from '../../platform/json-file.ts';
+import { writeJson } from '../../base/files.ts';
 import { readStampFile } from '../data-stamp.ts';
 import type { RecordStore } from '../server/data-guard.ts';
 import { advanced } from '../server/data-record.ts';

@@ -1,7 +1,7 @@
 /** On a machine a member's server is written down in a file, by which the others see that it has ended, and how it speaks. */
 import { readFile } from 'node:fs/promises';
-import { readIfThere, writeFileSafely } from '../../platform/json-file.ts';
-import { identify, isAlive, type ProcessIdentity } from '../../platform/process-identity.ts';
+import { readIfThere, writeFileSafely } from '../../base/files.ts';
+import { identify, isAlive, type ProcessIdentity } from '../../base/process-identity.ts';
 
 interface NotedServer extends ProcessIdentity {
   /** With the certificate that the members share. */

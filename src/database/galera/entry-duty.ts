@@ -3,7 +3,7 @@
  * the data first, or finds the majority again. Which of these is decided in next-start.ts.
  */
 import { randomUUID } from 'node:crypto';
-import { restartDelay } from '../../scaling/backoff.ts';
+import { restartDelay } from '../../base/backoff.ts';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
 import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
 import { nextEpoch } from '../recovery/first-start.ts';

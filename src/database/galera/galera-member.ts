@@ -3,7 +3,8 @@
  * a majority goes on. The members decide among themselves, by the lease, which one server takes writes, and who begins again after
  * all have ended.
  */
-import { setTimeout as delay } from 'node:timers/promises';
+import { errorCode } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Lease } from '../replication/lease.ts';
 import type { GaleraState, MemberState, Running, Tending } from '../replication/member-parts.ts';
 import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
@@ -87,7 +88,7 @@ export class GaleraMember implements Tending {
     const following = keeper.follow(signal);
     while (!signal.aborted) {
       await this.#round().catch((error: unknown) => this.#failed(error));
-      await delay(keeper.relax(TIMING.round), undefined, { signal }).catch(() => undefined);
+      await sleep(keeper.relax(TIMING.round), signal);
     }
     await following;
   }
@@ -219,7 +220,7 @@ export class GaleraMember implements Tending {
     const session = await server.process
       .connect(admin, this.#parts.keeper.stretch(TIMING.answer))
       .catch((error: unknown) => {
-        if ((error as NodeJS.ErrnoException).code !== 'ETIMEDOUT') return undefined;
+        if (errorCode(error) !== 'ETIMEDOUT') return undefined;
         log('ends its server: it does not answer any more');
         server.process.kill();
       });

@@ -1,7 +1,7 @@
 /** A member's server in a Galera cluster, as the child of its agent. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFileSafely } from '../../platform/json-file.ts';
+import { writeFileSafely } from '../../base/files.ts';
 import { GALERA } from '../recovery/data-report.ts';
 import type { AgentServer } from '../replication/agent-server.ts';
 import { receiveCopy, type CopyPlace } from '../replication/copy.ts';

@@ -1,5 +1,5 @@
 /** A server that joins waits long for a cluster that has ended meanwhile, and nobody can begin again beside it. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
 
 /** In ms. */
@@ -22,7 +22,7 @@ export async function endedInVain(
   const ended = started.catch(() => undefined).finally(() => over.abort());
   let seenAt = clock();
   while (!over.signal.aborted && clock() - seenAt < TIMING.vanished) {
-    await delay(TIMING.look, undefined, { signal: over.signal }).catch(() => undefined);
+    await sleep(TIMING.look, over.signal);
     const states = await Promise.all(others.map(ask));
     // Who does not answer may have a part in it.
     if (states.some((state) => state?.galera?.isPart !== false)) seenAt = clock();

@@ -1,5 +1,5 @@
 /** How a server is told of its Galera cluster, as lines of its options file. Pure. */
-import { hostAndPort } from '../../app/host-and-port.ts';
+import { hostAndPort } from '../../base/host-and-port.ts';
 import { quotedOption } from '../option-file.ts';
 import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
 import { GROUP_CERTIFICATE } from './group-certificate.ts';

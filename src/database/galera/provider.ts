@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 
 /** Where the packages of Debian, of Red Hat and of MariaDB itself put the library. */
 const PLACES = [

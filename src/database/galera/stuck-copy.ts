@@ -2,7 +2,7 @@
  * A server of a Galera cluster stands still at the end of a copy of its data for a moment. When another one joins or ends just then, it
  * may stand still for ever (seen with MariaDB 10.11.19), and all writes with it. It can only be ended; nothing acknowledged is lost by that.
  */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import type { MemberParts, MemberServer } from '../replication/member-parts.ts';
 
 /** In ms. */
@@ -23,7 +23,7 @@ export async function endStuck(
   const session = await server.connect(admin, ANSWER_TIMEOUT).catch(() => undefined);
   if (session === undefined) return;
   while (!signal.aborted) {
-    await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
+    await sleep(LOOK_INTERVAL, signal);
     const rows = await session.rows(STUCK).catch(() => []);
     if (rows.length === 0) continue;
     log('ends its server: a copy of its data has stopped all writes');

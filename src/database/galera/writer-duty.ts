@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../../app/failure.ts';
+import { messageOf } from '../../base/errors.ts';
 import { claimOf, type Lease } from '../replication/lease.ts';
 import { end, othersThan } from '../replication/member-server.ts';
 import type { MemberState, Running } from '../replication/member-parts.ts';

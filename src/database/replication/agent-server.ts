@@ -2,16 +2,16 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Account } from '../accounts.ts';
 import type { ChildServer } from '../agent/child-server.ts';
 import { readStampFile, recordMismatch, storedData, writeStamp } from '../data-stamp.ts';
 import { blamesData, brokenTable } from '../recovery/corruption.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { volumeOf } from '../server/volume.ts';
-import { readIfThere, writeFileSafely } from '../../platform/json-file.ts';
-import { bootId } from '../../platform/process-identity.ts';
+import { readIfThere, writeFileSafely } from '../../base/files.ts';
+import { bootId } from '../../base/process-identity.ts';
 import { CANNOT_TAKE_BACK } from '../server/diagnosis.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
@@ -206,7 +206,7 @@ export class AgentServer implements MemberServer {
         await this.#beginWhereCopied(session).finally(() => session.close());
         return this.#checkTables();
       }
-      await delay(POLL);
+      await sleep(POLL);
     }
   }
 

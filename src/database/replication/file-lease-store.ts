@@ -5,6 +5,7 @@
 import { watch } from 'node:fs';
 import { link, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorCode } from '../../base/errors.ts';
 import { NO_LEASE, parseLease, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
 
@@ -82,7 +83,7 @@ export class FileLeaseStore implements LeaseStore {
       await link(own, this.#file(lease.version));
       return true;
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+      if (errorCode(error) === 'EEXIST') return false;
       throw error;
     } finally {
       await rm(own, { force: true });

@@ -3,7 +3,7 @@
  * connections are ended then. MariaDB commits in groups, of which one connection waits for all. When that one is ended, the others
  * are told that they are committed, though no replica has them. So they are ended before it.
  */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import { end } from './member-server.ts';
 import type { Row, ServerSession } from './server-session.ts';
 
@@ -35,7 +35,7 @@ export async function freeCopy(
     if (!hasStandby()) await end(server, writes);
     // The copy's lock also keeps a dead standby from being dismissed. It is asked for again.
     else if (heldUp > PATIENCE) await end(server, copy);
-    await delay(LOOK_INTERVAL, undefined, { signal }).catch(() => undefined);
+    await sleep(LOOK_INTERVAL, signal);
   }
 }
 

@@ -2,7 +2,7 @@
  * Rows that a primary writes again and again. An acknowledged one shows that the standby has everything before it, and is as
  * good as a renewal of the lease: so a store that can't be reached is no fault by itself.
  */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import { HEARTBEAT_TABLE } from '../accounts.ts';
 import type { MemberParts } from './member-parts.ts';
 import type { ServerSession } from './server-session.ts';
@@ -23,9 +23,7 @@ export async function beat(parts: MemberParts, isOpen: () => boolean, signal: Ab
   const { keeper } = parts;
   const heart = new Heart(parts);
   while (!signal.aborted) {
-    await delay(Math.min(keeper.relax(INTERVAL), keeper.term / 6), undefined, { signal }).catch(
-      () => undefined,
-    );
+    await sleep(Math.min(keeper.relax(INTERVAL), keeper.term / 6), signal);
     const epoch = keeper.held;
     if (epoch === undefined || !isOpen() || !keeper.hasStandby) heart.rest();
     else await heart.beat(epoch);

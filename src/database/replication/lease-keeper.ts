@@ -2,9 +2,9 @@
  * What a member knows of the lease, and whether its server may serve as the primary. The lease expires by itself: it has to be
  * renewed, through the store or by the standby's acknowledgement of a write, before any other member may consider it expired.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { sleep } from '../../base/sleep.ts';
 import { showsLife, topologyOf, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
 import { DEFAULT_TIMEOUT, factorFor, SchedulingDelay, timeoutsFor, type Timeouts } from './timeouts.ts';
@@ -148,7 +148,7 @@ export class LeaseKeeper {
         await store.news(signal);
       } catch {
         // The store is out of reach, so what was last heard stays and grows old.
-        await delay(AGAIN);
+        await sleep(AGAIN);
       }
     }
     await measuring;
@@ -158,7 +158,7 @@ export class LeaseKeeper {
     const { clock } = this.#parts;
     while (!signal.aborted) {
       const due = clock() + TICK;
-      await delay(TICK, undefined, { signal }).catch(() => undefined);
+      await sleep(TICK, signal);
       this.#delay.note(clock() - due, clock());
     }
   }
@@ -213,7 +213,7 @@ export class LeaseKeeper {
     const held = this.#held;
     while (this.#held === held && this.#lease?.epoch === epoch) {
       if (await this.change(change, { epoch })) return true;
-      await delay(INSIST);
+      await sleep(INSIST);
     }
     return false;
   }

@@ -4,9 +4,9 @@
  * and serves no other member until its data has been compared with the lease and with theirs.
  */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf } from '../../app/failure.ts';
-import { restartDelay } from '../../scaling/backoff.ts';
+import { messageOf } from '../../base/errors.ts';
+import { restartDelay } from '../../base/backoff.ts';
+import { sleep } from '../../base/sleep.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { beginBranch, withBranch } from './branches.ts';
 import { CloneDuty } from './clone-duty.ts';
@@ -127,7 +127,7 @@ export class Member implements Tending {
     while (!signal.aborted) {
       this.#stuckFor = 0;
       await this.#round().catch((error: unknown) => this.#failed(error));
-      await delay(keeper.relax(TIMING.round), undefined, { signal }).catch(() => undefined);
+      await sleep(keeper.relax(TIMING.round), signal);
     }
     await Promise.all(others);
   }
@@ -318,7 +318,7 @@ export class Member implements Tending {
   async #renew(signal: AbortSignal): Promise<void> {
     const { keeper } = this.#parts;
     while (!signal.aborted) {
-      await delay(TIMING.renewal, undefined, { signal }).catch(() => undefined);
+      await sleep(TIMING.renewal, signal);
       this.#stuckFor += TIMING.renewal;
       const { held, lease } = keeper;
       if (held !== undefined && held === this.#claimed && lease !== undefined)

@@ -1,5 +1,5 @@
 /** What a primary does: it names the one replica that acknowledges its writes, and hands over when it is asked to. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import { sequenceOf } from './gtid.ts';
 import { nudge } from './heartbeat.ts';
 import type { Lease } from './lease.ts';
@@ -230,7 +230,7 @@ export class PrimaryDuty {
       const connections = await connectionsOf(session, others);
       if (connections.length === 0) return;
       await end(session, connections);
-      await delay(this.#parts.keeper.relax(POLL));
+      await sleep(this.#parts.keeper.relax(POLL));
     }
   }
 
@@ -241,7 +241,7 @@ export class PrimaryDuty {
       const now = await ask(member);
       if (now === undefined || now.life !== state.life) return false;
       if (sequenceOf(now.received) >= everything) return true;
-      await delay(this.#parts.keeper.relax(POLL));
+      await sleep(this.#parts.keeper.relax(POLL));
     }
     return false;
   }

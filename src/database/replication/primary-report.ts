@@ -1,6 +1,6 @@
 /** What a primary keeps up to date in the lease: how far its writes go, how far the standby is behind, and the timeouts. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { sleep } from '../../base/sleep.ts';
 import { sequenceOf } from './gtid.ts';
 import { isStandby, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
@@ -47,7 +47,7 @@ export class PrimaryReport {
   async run(serving: () => Running | undefined, signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#parts;
     while (!signal.aborted) {
-      await delay(TIMING.poll, undefined, { signal }).catch(() => undefined);
+      await sleep(TIMING.poll, signal);
       const [running, { lease }] = [serving(), keeper];
       if (running === undefined || lease?.state !== 'active') {
         this.#since = clock();

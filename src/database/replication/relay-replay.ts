@@ -5,7 +5,7 @@
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { messageOf, OperationError } from '../../app/failure.ts';
+import { messageOf, OperationError } from '../../base/errors.ts';
 import type { Account } from '../accounts.ts';
 import { serverPaths } from '../single-server.ts';
 import type { ServerSession } from './server-session.ts';

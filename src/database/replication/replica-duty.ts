@@ -1,7 +1,7 @@
 /** What a replica does: it replicates from the member that the lease gives it, and notices when it cannot. */
 import { isDeepStrictEqual } from 'node:util';
 import { tolerateMemoryTable } from '../tables/memory-tables.ts';
-import { messageOf } from '../../app/failure.ts';
+import { messageOf } from '../../base/errors.ts';
 import type { DataReport } from '../recovery/data-report.ts';
 import { ApplyLag } from './apply-lag.ts';
 import { FORKED, hasForked } from './branches.ts';

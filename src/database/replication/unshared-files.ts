@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { messageOf, OperationError } from '../../app/failure.ts';
+import { messageOf, OperationError } from '../../base/errors.ts';
 import { serverPaths } from '../single-server.ts';
 import { startTool, type ToolPlace } from './tool.ts';
 import { transactionsIn, unsharedEnd, type Comparison } from './unshared.ts';

@@ -5,8 +5,8 @@
 import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError } from '../../app/failure.ts';
-import { readIfThere } from '../../platform/json-file.ts';
+import { errorCode, OperationError } from '../../base/errors.ts';
+import { readIfThere } from '../../base/files.ts';
 import { storedData, writeStamp, type DataStamp } from '../data-stamp.ts';
 import { historyFile } from '../replication/agent-server.ts';
 import { serverPaths } from '../single-server.ts';
@@ -136,7 +136,7 @@ export class DataGuard {
       await this.#writeRecord(next);
     } catch (error) {
       // A server on a full disk has to start, so that rows can be deleted. The stamp that it has stays valid.
-      const isFull = (error as NodeJS.ErrnoException).code === 'ENOSPC';
+      const isFull = errorCode(error) === 'ENOSPC';
       if (!isFull || stamp?.isSingle !== true || stamp.history !== next.history) throw error;
     }
   }

@@ -1,5 +1,5 @@
 /** A server that works on data for a moment, and that nobody can reach. */
-import { requireProgram } from '../../platform/programs.ts';
+import { requireProgram } from '../../base/programs.ts';
 import type { ToolPlace } from '../replication/tool.ts';
 
 /** The program with its arguments. */

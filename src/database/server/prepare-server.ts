@@ -1,7 +1,7 @@
 /** All that a server needs before it is started: its data, made the first time, and files with its options and accounts. */
 import { writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
-import { requireProgram } from '../../platform/programs.ts';
+import { requireProgram } from '../../base/programs.ts';
 import { accountsSql, anywhere, ownMachine, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../data-folder.ts';
 import { serverPaths, singleServer, type SingleServerOptions } from '../single-server.ts';

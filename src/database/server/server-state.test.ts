@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { failuresAfter, RESTART_BACKOFF, STABLE_AFTER } from '../../scaling/backoff.ts';
+import { failuresAfter, RESTART_BACKOFF, STABLE_AFTER } from '../../base/backoff.ts';
 import type { ServerLife } from './server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
 

@@ -1,5 +1,5 @@
 /** How a server is, and whether it is to be started, from what is known of its last life. Pure. */
-import { restartsIn, stateAfterEnd } from '../../scaling/backoff.ts';
+import { restartsIn, stateAfterEnd } from '../../base/backoff.ts';
 import type { ServerLife } from './server-process.ts';
 
 /**

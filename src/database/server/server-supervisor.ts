@@ -3,8 +3,8 @@
  * they are wanted, and ends it. `observe` says when it is to be started; whoever has the supervisor does that.
  */
 import { mkdir } from 'node:fs/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
+import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
 import { probeDatabase, type DatabaseAnswer } from '../probe.ts';
@@ -99,7 +99,7 @@ export class ServerSupervisor {
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(within)]);
     while (isRunning(process.life)) {
       if (limit.aborted) process.signal('SIGKILL');
-      await delay(POLL);
+      await sleep(POLL);
     }
   }
 

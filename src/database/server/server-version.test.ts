@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { claimData, compareSeries, parseVersion } from './server-version.ts';
 
 test('a version is found in what MariaDB says, and a series is compared as numbers', () => {

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 
 /** The version of a server, such as `10.11.19`. */
 export type Version = string;

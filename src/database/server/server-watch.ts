@@ -1,6 +1,6 @@
 /** Asks a server how it is: often until it answers for the first time, then every second. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { sleep } from '../../base/sleep.ts';
 import type { ServerState } from './server-state.ts';
 
 /** Pauses between questions; ms. The last is the longest that a timer takes. */
@@ -46,10 +46,7 @@ export class ServerWatch {
       if (question.signal.aborted) continue;
       if (answer !== undefined) this.#note(answer);
       const pause = this.#hasAnswered ? INTERVAL : STARTING_INTERVAL;
-      await delay(answer === undefined ? FOR_EVER : pause, undefined, {
-        signal: question.signal,
-        ref: false,
-      }).catch(() => undefined);
+      await sleep(answer === undefined ? FOR_EVER : pause, question.signal, { ref: false });
     }
   }
 

@@ -1,8 +1,8 @@
 /** Keeps a member's binary logs within their share of the volume, and warns when the volume fills up all the same. */
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
-import { messageOf } from '../../app/failure.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { UpkeepParts } from '../agent/upkeep-parts.ts';
 import { volumeOf } from '../server/volume.ts';
 import { serverPaths } from '../single-server.ts';
@@ -24,7 +24,7 @@ export class DiskWatch {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#check();
-      await delay(POLL_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
+      await sleep(POLL_INTERVAL_MS, signal);
     }
   }
 

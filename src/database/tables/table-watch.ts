@@ -1,6 +1,6 @@
 /** Follows the tables of a member's server: warns of unsafe ones, and holds back a topology change that they rule out. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { UpkeepParts } from '../agent/upkeep-parts.ts';
 import type { MemberState } from '../replication/member-parts.ts';
 import { tablesMark } from '../server/tables-mark.ts';
@@ -44,7 +44,7 @@ export class TableWatch {
     while (!signal.aborted) {
       // What fails here, such as a table that is locked, is tried again at the next poll.
       if (await this.#refresh()) await this.#resendMemoryTables().catch(() => undefined);
-      await delay(POLL_MS, undefined, { signal }).catch(() => undefined);
+      await sleep(POLL_MS, signal);
     }
   }
 

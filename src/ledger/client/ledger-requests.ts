@@ -1,5 +1,5 @@
 /** Requests to the ledger that are sent until they are answered: every one of them can be sent twice. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import { LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
 import type { Reply, Send } from './send.ts';
 
@@ -50,7 +50,7 @@ export class LedgerRequests {
         if (error instanceof LedgerRefusedError) throw error;
         if (!end.aborted) reason = error;
       }
-      await sleep(pause, undefined, { signal: end }).catch(() => undefined);
+      await sleep(pause, end);
     }
     signal?.throwIfAborted();
     const why = reason instanceof Error ? `: ${reason.message}` : '';

@@ -1,5 +1,5 @@
 /** The application's ledger, for a service in TypeScript or JavaScript. Others use the same HTTP, see docs/ledger.md. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import type { Entry, Receipt } from '../entry.ts';
 import type { Divergence } from '../divergence.ts';
 import type { NewEntry } from '../new-entry.ts';
@@ -101,7 +101,7 @@ export class Ledger {
       } catch (error) {
         if (error instanceof LedgerRefusedError) throw error;
       }
-      await sleep(PAUSE, undefined, { signal: end }).catch(() => undefined);
+      await sleep(PAUSE, end);
     }
   }
 

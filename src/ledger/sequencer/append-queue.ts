@@ -1,5 +1,5 @@
 /** What clients have submitted and nobody has numbered yet. Bounded: who comes to a full one is told to come again. */
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { Receipt } from '../entry.ts';
 import { MOST_IN_BATCH_CHARACTERS, MOST_QUEUED, MOST_QUEUED_CHARACTERS } from '../limits.ts';
 

@@ -7,7 +7,7 @@
  * is. A locking read would be no snapshot, and skips entries.
  */
 import { randomBytes } from 'node:crypto';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { SALT_BYTES } from '../entry.ts';
 import { decodeTree, EMPTY_TREE, type GrowingTree } from '../merkle/growing-tree.ts';
 import { entryTable, headTable, itemTable, sequencerTable } from '../table-names.ts';

@@ -1,6 +1,6 @@
 /** The one connection by which a sequencer writes. */
 import { createConnection, type Connection, type ResultSetHeader, type RowDataPacket } from 'mysql2/promise';
-import { OperationError } from '../../app/failure.ts';
+import { errorCode, OperationError } from '../../base/errors.ts';
 import { connectionOptions } from '../../database/connection-url.ts';
 import { isWithoutGalera, SYNCED_READS } from '../galera-reads.ts';
 
@@ -97,10 +97,6 @@ export function isLocked(error: unknown): boolean {
 export function isOvertaken(error: unknown): boolean {
   const code = errorCode(error);
   return code === DUPLICATE || code === DEADLOCK;
-}
-
-function errorCode(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
 }
 
 /** A refusal that leaves the connection as it is. Whatever else fails: nobody knows what has become of the statement. */

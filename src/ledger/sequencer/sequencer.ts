@@ -2,8 +2,8 @@
  * The one who gives the numbers, or waits until the one who does is gone. What has queued while a batch was committed is the
  * next batch. It holds on to nothing: after any failure it begins anew with what the database says.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../app/failure.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { followTables } from '../../database/follow-tables.ts';
 import { LogChanged } from '../divergence.ts';
 import type { LogGuard } from '../guard.ts';
@@ -66,7 +66,7 @@ export class Sequencer {
         const problem = messageOf(error);
         this.#parts.onState({ state: error instanceof LogChanged ? 'halted' : 'away', problem });
       });
-      await sleep(TRY_AGAIN, undefined, { signal }).catch(() => undefined);
+      await sleep(TRY_AGAIN, signal);
     }
   }
 

@@ -2,7 +2,7 @@
  * Reads the database for everybody who follows a log. A follower at the end of its log costs no query, followers at the same
  * entry share one, and only a few run at once, so any number of them leaves connections for other requests.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import type { Entry } from '../entry.ts';
 import type { LogReader } from '../log-reader.ts';
 
@@ -33,7 +33,7 @@ export class Followers {
       // While the database is down, followers stay connected and wait.
       const heads = await this.#reader.heads([...this.#waiters.keys()]).catch(() => []);
       for (const { log, size } of heads) this.noteSize(log, size);
-      await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
+      await sleep(POLL_MS, signal);
     }
   }
 

@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import { messageOf } from '../../app/failure.ts';
+import { messageOf } from '../../base/errors.ts';
 import { MOST_REQUEST_BYTES } from '../limits.ts';
 import { Refused, type Answer } from './answer.ts';
 import { followLog, type Followed } from './follow-log.ts';

@@ -1,6 +1,6 @@
 /** What a ledger process is told at its start, by its environment. */
 import { readFileSync } from 'node:fs';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 
 export interface LedgerSettings {
   readonly databaseUrl: string;

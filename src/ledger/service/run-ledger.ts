@@ -1,9 +1,9 @@
 /** One process of the ledger: a sequencer, and the ways to it and to the logs. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { messageOf } from '../../app/failure.ts';
+import { messageOf } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { signingKey } from '../checkpoint.ts';
 import type { CheckpointStore } from '../checkpoint-store.ts';
 import { LogGuard } from '../guard.ts';
@@ -101,7 +101,7 @@ async function keepCheckpoints(
     const problem = await update().then(() => '', messageOf);
     if (problem !== '' && problem !== logged) log(problem);
     logged = problem;
-    await sleep(checkpoints.saveEveryMs, undefined, { signal }).catch(() => undefined);
+    await sleep(checkpoints.saveEveryMs, signal);
   }
   await guard.save().catch((error: unknown) => log(messageOf(error)));
 }

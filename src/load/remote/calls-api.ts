@@ -2,10 +2,10 @@
  * Lets a program elsewhere call functions of this one. A call has an id and is sent again and again until its result is
  * there: so it is carried out once, whatever becomes of a connection, and no connection is silent for long.
  */
-import { createHash, timingSafeEqual } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Hono } from 'hono';
-import { messageOf, UserError } from '../../app/failure.ts';
+import { isSameSecret } from '../../base/digest.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 
 /** Functions by name. */
 export type Calls = object;
@@ -32,7 +32,8 @@ export function callsApi(
   const results = new Map<string, Promise<CallResult>>();
   const api = new Hono();
   api.use(async (c, next) => {
-    if (!isSame(c.req.header(CALL_TOKEN) ?? '', token)) return c.json({ error: 'the token is wrong' }, 401);
+    if (!isSameSecret(c.req.header(CALL_TOKEN) ?? '', token))
+      return c.json({ error: 'the token is wrong' }, 401);
     heard();
     return next();
   });
@@ -42,7 +43,7 @@ export function callsApi(
     const result = results.get(id) ?? carriedOut(calls, call);
     results.set(id, result);
     const waited = new AbortController();
-    const late = sleep(PATIENCE, undefined, { signal: waited.signal }).catch(() => undefined);
+    const late = sleep(PATIENCE, waited.signal);
     const found = await Promise.race([result, late]);
     waited.abort();
     return found === undefined ? c.body(null, 204) : c.json(found);
@@ -58,10 +59,4 @@ async function carriedOut(calls: Calls, { name, argument }: Call): Promise<CallR
   } catch (error) {
     return { error: messageOf(error), kind: error instanceof UserError ? 'user' : 'operation' };
   }
-}
-
-/** Takes the same time however much of it is right. */
-function isSame(given: string, token: string): boolean {
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
-  return token !== '' && timingSafeEqual(digest(given), digest(token));
 }

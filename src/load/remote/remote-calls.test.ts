@@ -1,7 +1,7 @@
 /** Calls over a connection that breaks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { CALL_TOKEN, callsApi } from './calls-api.ts';
 import { remoteCalls, type Ask, type Send } from './remote-calls.ts';
 

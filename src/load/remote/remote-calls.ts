@@ -1,7 +1,7 @@
 /** Calls the functions of a program elsewhere, see `calls-api.ts`. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, OperationError, UserError } from '../../app/failure.ts';
+import { messageOf, OperationError, UserError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import type { Call, CallResult } from './calls-api.ts';
 
 /** Sends a POST. @throws when there is no answer */

@@ -1,6 +1,6 @@
 /** The requests of an access log. Only those that read are replayed, because a log has no bodies. Pure. */
-import { UserError } from '../../app/failure.ts';
-import { counted, listed, printable } from '../../app/words.ts';
+import { UserError } from '../../base/errors.ts';
+import { counted, listed, printable } from '../../base/format.ts';
 import { ANSWER_TIMEOUT, isEventStream } from '../answer-reader.ts';
 import { byFrequency, leftOutText, summarize, type Reason, type Verdict } from './left-out.ts';
 import { parseLogLine, type LoggedRequest } from './log-line.ts';

@@ -1,6 +1,6 @@
 /** The entries of an HTTP Archive (HAR 1.2), and each as a request to send again. Pure. */
 import { z } from 'zod';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { RecordedRequest } from './recorded-scenario.ts';
 import { inHeader } from './template.ts';
 

@@ -1,7 +1,7 @@
 /** The scenario file of an application, or requests that were recorded. */
 import { access, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { shortName } from '../../app/load.ts';
 import { ONLY_RECORDINGS, readScenario } from './read-scenario.ts';
 import type { Scenario } from './scenario.ts';

@@ -1,6 +1,6 @@
 /** The requests that a browser or a proxy has recorded in an HTTP Archive (HAR 1.2). Pure. */
-import { UserError } from '../../app/failure.ts';
-import { counted, listed, printable } from '../../app/words.ts';
+import { UserError } from '../../base/errors.ts';
+import { counted, listed, printable } from '../../base/format.ts';
 import { answered, entriesOf, isHtml, isRedirect, sent, type Entry } from './archive-entries.ts';
 import { isHttp, reasonToLeaveOut } from './archive-filter.ts';
 import { replayOf, type Replay } from './archive-tokens.ts';

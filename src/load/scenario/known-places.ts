@@ -1,7 +1,7 @@
 /** Whether each `${name}` in a scenario file is something that the scenario knows. Pure. */
 import type { Finding } from '../../app/finding.ts';
-import { nearestName } from '../../app/nearest-name.ts';
-import { entriesOf, keysOf, valueAt } from '../../app/raw-value.ts';
+import { nearestName } from '../../base/nearest-name.ts';
+import { entriesOf, keysOf, valueAt } from '../../base/raw-value.ts';
 import { GIVEN_NAMES, parseTemplate, placesIn } from './template.ts';
 
 /** What is between the braces of a place that nobody would fill in. */

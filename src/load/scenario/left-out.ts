@@ -1,5 +1,5 @@
 /** Which requests of a recording are not replayed, and why. Pure. */
-import { listed, printable } from '../../app/words.ts';
+import { listed, printable } from '../../base/format.ts';
 
 /** The keys appear in `--json`. Each text follows a number. */
 const REASONS = {

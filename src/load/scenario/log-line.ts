@@ -1,5 +1,5 @@
 /** One line of an access log, in any of the formats that are known. Pure. */
-import { valueAt } from '../../app/raw-value.ts';
+import { valueAt } from '../../base/raw-value.ts';
 
 export interface LoggedRequest {
   readonly method: string;

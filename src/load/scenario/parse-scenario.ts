@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { keysIn } from '../../app/json-schema.ts';
 import { parseFile, type Judged } from '../../app/parse-file.ts';
-import { valueAt } from '../../app/raw-value.ts';
+import { valueAt } from '../../base/raw-value.ts';
 import { schemaFindings, type FileKind } from '../../app/schema-findings.ts';
 import { unknownPlaces } from './known-places.ts';
 import { requestName } from './request-name.ts';

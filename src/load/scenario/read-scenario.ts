@@ -1,6 +1,6 @@
 /** What a file is: a scenario that somebody wrote, or requests that were recorded. Pure. */
-import { UserError } from '../../app/failure.ts';
-import { fileText } from '../../app/file-text.ts';
+import { UserError } from '../../base/errors.ts';
+import { fileText } from '../../base/file-text.ts';
 import { looksLikeLog, readAccessLog } from './access-log.ts';
 import { readArchive } from './http-archive.ts';
 import { parseScenario } from './parse-scenario.ts';

@@ -6,7 +6,7 @@
  */
 
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
-import { hostAndPort } from '../../app/host-and-port.ts';
+import { hostAndPort } from '../../base/host-and-port.ts';
 import { connectionOptions, parseConnectionUrl } from '../../database/connection-url.ts';
 import { reasonOf } from '../connect.ts';
 

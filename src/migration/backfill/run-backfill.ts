@@ -9,7 +9,7 @@
  * faster than the walk comes to them, once it has come several times to what was the last row.
  */
 
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleepOrThrow } from '../../base/sleep.ts';
 import { leadingWords } from '../allowed-statement.ts';
 import { schemaFingerprint } from '../fingerprint.ts';
 import type { Expectation } from '../journal-writing.ts';
@@ -100,7 +100,7 @@ async function walkChunks({ work, task, key }: Walk): Promise<Failure | undefine
       if (!outcome.blocked || performance.now() > giveUpAt) return outcome;
       tellBlocked(work, task, { attempt, reason: outcome.error.reason });
       position = { ...position, pace: slower(position.pace) };
-      await delay(pauseBefore(attempt), undefined, { signal: work.signal });
+      await sleepOrThrow(pauseBefore(attempt), work.signal);
       await work.journal.starting(task, task.expected, work.lease);
       continue;
     }
@@ -109,7 +109,7 @@ async function walkChunks({ work, task, key }: Walk): Promise<Failure | undefine
     attempt = 0;
     startedAt = performance.now();
     giveUpAt = startedAt + work.blockedMs;
-    await delay(pauseAfter(outcome.chunkMs, load.others), undefined, { signal: work.signal });
+    await sleepOrThrow(pauseAfter(outcome.chunkMs, load.others), work.signal);
   }
 }
 
@@ -136,7 +136,7 @@ async function waitForOthers(
     if (reason === undefined) return;
     if (!told) work.progress({ kind: 'throttled', ...placeOf(task), reason });
     told = true;
-    await delay(loadPauseMs, undefined, { signal: work.signal });
+    await sleepOrThrow(loadPauseMs, work.signal);
   }
 }
 

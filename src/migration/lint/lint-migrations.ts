@@ -4,7 +4,7 @@
  * only read.
  */
 
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { readSession } from '../connect.ts';
 import type { MigrationSet } from '../migration-set.ts';

@@ -1,6 +1,6 @@
 /** Findings as people read them, and as GitHub shows them beside the lines of a change. Pure. */
 
-import { counted } from '../../app/words.ts';
+import { counted } from '../../base/format.ts';
 import type { Finding } from './finding.ts';
 import type { LintReport } from './lint-migrations.ts';
 import { describeUntried } from './unchecked.ts';

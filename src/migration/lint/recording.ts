@@ -9,7 +9,7 @@
  */
 
 import { z } from 'zod';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 
 /** Where a recording lies in the folder of the migrations. */
 export const recordingName = 'recording.jsonl';

@@ -1,7 +1,7 @@
 /** Makes the schema and the rows that are on the shadow before the pending statements. */
 
 import type { Connection } from 'mysql2/promise';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import { reasonOf, restoreSession, type SessionSettings } from '../connect.ts';
 import { readSchema } from '../fingerprint.ts';
 import { quoted } from '../own-tables.ts';

@@ -1,7 +1,7 @@
 /** What is to be linted, and what is there before it: by the live database, or by the files alone. */
 
 import type { Connection } from 'mysql2/promise';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { readSession, type SessionSettings } from '../connect.ts';
 import type { Schema } from '../fingerprint.ts';

@@ -1,6 +1,6 @@
 /** Settings of a shadow when there is no live database to be like: those of the installed server. */
 
-import { requireProgram } from '../../platform/programs.ts';
+import { requireProgram } from '../../base/programs.ts';
 import { installedVersion } from '../shadow/installed-version.ts';
 import type { LiveSettings } from '../shadow/live-settings.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { setTimeout as delay } from 'node:timers/promises';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { parseConnectionUrl, redacted } from '../../database/connection-url.ts';
 import { reasonOf } from '../connect.ts';
 import { usualEscapes } from '../lexer.ts';
@@ -98,7 +98,7 @@ async function gather(
 /** @returns whether the time is over */
 async function rested(over: AbortSignal): Promise<boolean> {
   // It rejects when the time is over.
-  await delay(readEveryMs, undefined, { signal: over }).catch(() => undefined);
+  await sleep(readEveryMs, over);
   return over.aborted;
 }
 

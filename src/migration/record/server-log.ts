@@ -7,8 +7,8 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { setTimeout as delay } from 'node:timers/promises';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { errorNumber } from '../../database/server-error.ts';
 import { connect, disconnect, reasonOf, type Target } from '../connect.ts';
 import type { LogEntry, Process } from './log-follower.ts';
@@ -133,7 +133,7 @@ export class ServerLog {
         [this.#guard.connection.threadId],
       );
       if (rows[0]?.['state'] === 'User lock') return;
-      await delay(pollMs);
+      await sleep(pollMs);
     }
     throw new OperationError('the connection that guards the recording is lost');
   }
@@ -183,7 +183,7 @@ export class ServerLog {
     try {
       // A lost connection has let go of the lock by itself.
       await this.connection.query('DO RELEASE_LOCK(?)', [lock]).catch(() => undefined);
-      const tooLong = delay(putBackTimeoutMs, undefined, { signal: patience.signal }).then(() => {
+      const tooLong = sleepOrThrow(putBackTimeoutMs, patience.signal).then(() => {
         throw new Error(`no answer for ${putBackTimeoutMs / 1_000} s`);
       });
       await Promise.race([this.#isBack, tooLong]);

@@ -5,6 +5,7 @@
 
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorCode } from '../../base/errors.ts';
 
 const prefix = 'holdfast-shadow-';
 
@@ -21,7 +22,7 @@ export async function sweepFolders(parent: string): Promise<void> {
     try {
       await rm(join(parent, name), { recursive: true, force: true });
     } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
+      const code = errorCode(error);
       if (code !== 'EACCES' && code !== 'EPERM') throw error;
     }
   }
@@ -34,7 +35,7 @@ async function startTime(pid: number): Promise<string | undefined> {
     // The name in parentheses may have blanks; the fields after it start with the third.
     return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
+    const code = errorCode(error);
     if (code === 'ENOENT' || code === 'ESRCH') return undefined;
     throw error;
   }

@@ -1,6 +1,6 @@
 /** Rehearsals on a shadow of their own, each made once: what one has found out is kept for the next who asks. */
 import type { Connection } from 'mysql2/promise';
-import { findProgram } from '../../platform/programs.ts';
+import { findProgram } from '../../base/programs.ts';
 import type { ClockTimes } from '../clock-times.ts';
 import type { SessionSettings } from '../connect.ts';
 import type { Statement } from '../migration-set.ts';

@@ -3,9 +3,9 @@
  * mode 0700; one that can't be read is made anew. The oldest go when there are too many.
  */
 
-import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sha256 } from '../../base/digest.ts';
 import type { Rehearsal } from './rehearsal.ts';
 
 /** Changes with the format and with what a fingerprint is made of. */
@@ -14,9 +14,7 @@ const mostRehearsals = 50;
 
 /** The name of what was made from `parts`, which JSON can hold. */
 export function cacheKey(parts: unknown): string {
-  return createHash('sha256')
-    .update(JSON.stringify([format, parts]))
-    .digest('hex');
+  return sha256(JSON.stringify([format, parts]));
 }
 
 /** The rehearsal of this name; none when there is none or it can't be read. */

@@ -8,10 +8,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { mkdir, mkdtemp, open, readdir, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { OperationError } from '../../app/failure.ts';
-import { requireProgram } from '../../platform/programs.ts';
+import { OperationError } from '../../base/errors.ts';
+import { requireProgram } from '../../base/programs.ts';
+import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import { keepAlive } from '../keep-alive.ts';
 import { folderPrefix, sweepFolders } from './leftover-folders.ts';
 import { makeAlike } from './make-alike.ts';
@@ -118,7 +118,7 @@ class ShadowProcess implements ShadowServer {
         if (failure !== undefined || child.exitCode !== null)
           throw new Error(`mariadbd ended with ${child.exitCode ?? String(failure)}`);
         if (await this.#makeDatabase()) return;
-        await delay(pollMs, undefined, { signal });
+        await sleepOrThrow(pollMs, signal);
       }
     } catch (error) {
       await this.#end();
@@ -160,7 +160,7 @@ class ShadowProcess implements ShadowServer {
     const child = this.#child;
     if (!child) return undefined;
     // Its sockets are closed before it is seen to have ended.
-    for (let waited = 0; isRunning(child) && waited < endingMs; waited += pollMs) await delay(pollMs);
+    for (let waited = 0; isRunning(child) && waited < endingMs; waited += pollMs) await sleep(pollMs);
     if (isRunning(child)) return undefined;
     return (
       child.signalCode ?? `exit code ${child.exitCode}${await lastLines(join(this.#folder, 'error.log'))}`

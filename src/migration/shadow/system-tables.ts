@@ -1,7 +1,7 @@
 /** What a shadow is born with: the tables of the server itself, the migrator's accounts and time zones. */
 import { access, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { offsetChanges } from '../../database/time-zones/offset-changes.ts';
 import { timeZoneTables } from '../../database/time-zones/zone-tables.ts';
 import type { LiveSettings } from './live-settings.ts';

@@ -7,6 +7,7 @@
 
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { errorCode } from '../../base/errors.ts';
 import type { Touched } from '../fingerprint.ts';
 
 /** Commands that change definitions in files only. */
@@ -107,7 +108,7 @@ function isView(folder: string, name: string): boolean {
       closeSync(file);
     }
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
+    if (errorCode(error) === 'ENOENT') return false;
     throw error;
   }
 }

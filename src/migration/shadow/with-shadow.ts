@@ -3,7 +3,7 @@
  * way of its own: here it is said what has happened, and what to do.
  */
 
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { reasonOf } from '../connect.ts';
 import { isFatal } from '../statement-error.ts';
 import { startShadow, type ShadowOptions, type ShadowServer } from './shadow-server.ts';

@@ -1,6 +1,6 @@
 /** Replaces the storage engine that a statement names. Pure. */
 
-import { createHash } from 'node:crypto';
+import { sha256 } from '../../base/digest.ts';
 import { tokenAt } from '../lexer.ts';
 import type { Statement } from '../migration-set.ts';
 
@@ -17,5 +17,5 @@ export function asInnodb(statement: Statement): Statement {
     sql += option === undefined ? text.slice(position, end) : `${start}InnoDB`;
     position = end;
   }
-  return { ...statement, sql, replacedHash: createHash('sha256').update(sql).digest('hex') };
+  return { ...statement, sql, replacedHash: sha256(sql) };
 }

@@ -5,7 +5,7 @@
  * in the database belongs to others.
  */
 
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { Target } from '../connect.ts';
 import { readSession, restoreSession } from '../connect.ts';
 import { setForDatabase } from '../flyway-in-use.ts';

@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { MigrationSet } from '../migration-set.ts';
 import { flywayChecksum } from './flyway-checksum.ts';
 import { foreignTables, type FlywayRow, type ForeignHistory, type ForeignTool } from './foreign-history.ts';

@@ -3,9 +3,9 @@
  * moves slots in the background. Its memory only saves time. The tables are stored in the cluster, and each write has the
  * version of the table before it as its precondition.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
-import { OperationError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { tableOfNobody } from '../../routing/hand-over/after-hand-over.ts';
 import { encodeCompact } from '../../routing/hand-over/compact-table.ts';
 import { isCopied } from '../../routing/hand-over/copied-table.ts';

@@ -1,6 +1,6 @@
 /** Puts together what one round for one application of a cluster works with. */
-import { defined } from '../../app/defined.ts';
-import { UserError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { RESOURCE_TYPES } from './api/kube-object.ts';

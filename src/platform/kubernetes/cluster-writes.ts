@@ -2,7 +2,7 @@
  * What is written to a cluster for one application. Every write carries the identity and version of what it
  * was decided on, as they stood in the view of its round.
  */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import { isCopied } from '../../routing/hand-over/copied-table.ts';
 import type { ClusterStep, PublishTableStep, SessionStep } from '../step.ts';
 import type { KubeClient } from './api/kube-client.ts';

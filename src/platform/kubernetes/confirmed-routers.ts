@@ -2,7 +2,7 @@
  * Which routers are known to work by what is published. One is asked until it does, and again only when it
  * is another one or has to work by something else: at rest nobody is asked.
  */
-import { restartDelay, type Backoff } from '../../scaling/backoff.ts';
+import { restartDelay, type Backoff } from '../../base/backoff.ts';
 import type { RouterState } from '../../routing/router/router-state.ts';
 import { conditionOf, type Pod } from './observe/kinds.ts';
 import { routingLack, type ExpectedRouting } from './observe/routing-lack.ts';

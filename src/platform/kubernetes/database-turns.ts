@@ -2,7 +2,7 @@
  * Databases of different applications are replaced one after the other: an upgrade of Holdfast concerns all of them, and what
  * is wrong with it should meet one. A controller that takes over begins anew.
  */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { DatabaseObservation } from '../observation.ts';
 
 /** One that does not come back is no reason to hold the others back for ever; ms. */

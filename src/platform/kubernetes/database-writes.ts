@@ -1,5 +1,5 @@
 /** What is written to a cluster for the database of an application beside its objects. */
-import { valueAt } from '../../app/raw-value.ts';
+import { valueAt } from '../../base/raw-value.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { RESOURCE_TYPES, versionOf, type KubeObject } from './api/kube-object.ts';
 import type { AppRef, ClusterView } from './cluster-view.ts';

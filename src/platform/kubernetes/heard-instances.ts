@@ -1,5 +1,5 @@
 /** What follows from the answers of instances that hand sessions over: whom to ask, who is still there, and what of it a round decides on. */
-import { inUrl } from '../../app/host-and-port.ts';
+import { inUrl } from '../../base/host-and-port.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import type { Heard, Listened } from '../../routing/hand-over/session-watch.ts';
 import type { InstanceObservation, SessionObservation } from '../observation.ts';

@@ -3,8 +3,8 @@
  * accepted, and one that was refused. Specs are kept as they were written, and read like any other. What
  * was asked for by hand stands in the App's annotations, where `kubectl` can see it.
  */
-import { defined } from '../../app/defined.ts';
-import { UserError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import type { Settings, SettingsStore } from '../platform.ts';
 import type { KubeClient } from './api/kube-client.ts';

@@ -1,8 +1,8 @@
 /** Writes an App's status, if it differs from the one that is there. */
 import type { KubeClient } from './api/kube-client.ts';
-import { defined } from '../../app/defined.ts';
-import { valueAt } from '../../app/raw-value.ts';
-import { version } from '../own-build.ts';
+import { defined } from '../../base/defined.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { version } from '../../base/own-build.ts';
 import { differenceOf } from './observe/difference.ts';
 import type { AppObject, Condition } from './observe/kinds.ts';
 

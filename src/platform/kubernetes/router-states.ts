@@ -1,6 +1,6 @@
 /** Asks the routers of an application, over their state API. What can't be asked is not known: never an error. */
 import type { z } from 'zod';
-import { inUrl } from '../../app/host-and-port.ts';
+import { inUrl } from '../../base/host-and-port.ts';
 import {
   instanceState,
   routerState,

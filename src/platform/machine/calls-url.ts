@@ -1,4 +1,4 @@
-import { inUrl } from '../../app/host-and-port.ts';
+import { inUrl } from '../../base/host-and-port.ts';
 import type { App } from '../../app/model.ts';
 
 /** Where services on this machine reach each other: HTTP also where users have HTTPS. */

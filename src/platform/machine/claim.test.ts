@@ -6,11 +6,11 @@ import { cp, link, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { claimStateFolder } from './claim.ts';
 import { openLog } from './log-file.ts';
 import { endOrphans, findOrphans } from './orphans.ts';
-import { identify, isAlive, MARK } from '../process-identity.ts';
+import { identify, isAlive, MARK } from '../../base/process-identity.ts';
 import { writeRecord } from './process-record.ts';
 import { generatedSecret } from './secret-store.ts';
 import { stateFolder, type StateFolder } from './state-folder.ts';

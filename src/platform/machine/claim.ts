@@ -8,7 +8,7 @@ import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EXISTED } from '../../database/server/data-record.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
-import { isMissing, writeJson } from '../json-file.ts';
+import { isMissing, writeJson } from '../../base/files.ts';
 import { livingRecords } from './living-records.ts';
 import { ledgerFiles } from './prepared-ledger.ts';
 import { removeRecord } from './process-record.ts';

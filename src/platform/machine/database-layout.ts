@@ -15,7 +15,8 @@ import {
 } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
-import { writeFileSafely } from '../json-file.ts';
+import { errorCode } from '../../base/errors.ts';
+import { writeFileSafely } from '../../base/files.ts';
 import { formerPlaces, identityFile, type StateFolder } from './state-folder.ts';
 import { STATE_VERSION, stateVersion, writeStateVersion } from './state-version.ts';
 
@@ -167,5 +168,5 @@ function isLink(path: string): boolean {
 }
 
 function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return codes.includes((error as NodeJS.ErrnoException).code ?? '');
+  return codes.includes(errorCode(error) ?? '');
 }

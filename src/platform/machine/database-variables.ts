@@ -1,5 +1,5 @@
 /** The variables by which a process finds the database: the URL, and its parts for programs that want those. Pure. */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
 
 /** The parts alone. A file may set variables of these names to something else. */

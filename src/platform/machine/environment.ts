@@ -1,9 +1,9 @@
 /** The environment of each service's instances: what the file says, resolved, and what Holdfast gives. */
 import { delimiter, dirname, join } from 'node:path';
 import { readFile } from 'node:fs/promises';
-import { UserError } from '../../app/failure.ts';
+import { errorCode, UserError } from '../../base/errors.ts';
 import type { App, Service, ValueSource } from '../../app/model.ts';
-import { isMissing } from '../json-file.ts';
+import { isMissing } from '../../base/files.ts';
 import { generatedSecret, userSecret, valueInFile } from './secret-store.ts';
 import type { StateFolder } from './state-folder.ts';
 
@@ -91,7 +91,7 @@ export async function resolveSource(
 
 async function fileValue(path: string, where: string): Promise<string> {
   const content = await readFile(path).catch((error: unknown) => {
-    const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown';
+    const code = errorCode(error) ?? 'unknown';
     const words = isMissing(error) ? `there is no file ${path}` : `${path} can't be read (${code})`;
     throw new UserError(`${where}: ${words}`, { cause: error });
   });

@@ -1,5 +1,5 @@
 /** A server of the user's own, as the file names it. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { ExternalDatabase, ValueSource } from '../../app/model.ts';
 import { separateUrls } from '../../database/connection-url.ts';
 import { resolveSource, type Surroundings } from './environment.ts';

@@ -2,8 +2,8 @@
  * Watches one instance's readiness and liveness. Asks often until it is ready for the first time, then
  * every other second. One failed answer is no verdict: only several in a row change what is reported.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Health } from '../../app/model.ts';
+import { sleep } from '../../base/sleep.ts';
 import { probe } from './probe.ts';
 
 export interface HealthReport {
@@ -75,7 +75,7 @@ export class HealthWatch {
     while (!signal.aborted) {
       await this.#look();
       const pause = this.#wasReady ? this.#pace.ready : this.#pace.starting;
-      await sleep(pause, undefined, { signal, ref: false }).catch(() => undefined);
+      await sleep(pause, signal, { ref: false });
     }
   }
 

@@ -1,5 +1,5 @@
-import { defined } from '../../app/defined.ts';
-import { FAILED_AFTER } from '../../scaling/backoff.ts';
+import { defined } from '../../base/defined.ts';
+import { FAILED_AFTER } from '../../base/backoff.ts';
 import type { InstanceObservation, InstanceState } from '../observation.ts';
 import type { HealthReport } from './health-watch.ts';
 import type { ProcessRecord } from './process-record.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { isFree, choosePort } from './ports.ts';
-import { readIfThere, writeJson } from '../json-file.ts';
+import { readIfThere, writeJson } from '../../base/files.ts';
 
 const kept = z.record(z.string(), z.number());
 

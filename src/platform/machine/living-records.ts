@@ -1,6 +1,6 @@
 /** The recorded processes that run, and whose they are: records are copied along with their folder. Only looks. */
-import { findMarked, isAlive } from '../process-identity.ts';
-import { isMissing } from '../json-file.ts';
+import { findMarked, isAlive } from '../../base/process-identity.ts';
+import { isMissing } from '../../base/files.ts';
 import { readRecords, type ProcessRecord } from './process-record.ts';
 import { isCopy } from './state-identity.ts';
 import type { StateFolder } from './state-folder.ts';

@@ -1,6 +1,6 @@
 /** Finds the controller by its lock, which works for every release and also in the foreground. From proc(5). */
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
-import { identify, type ProcessIdentity } from '../process-identity.ts';
+import { identify, type ProcessIdentity } from '../../base/process-identity.ts';
 
 /** A process as it was started. */
 export interface StartedProcess extends ProcessIdentity {

@@ -1,6 +1,6 @@
 /** One controller an application, told by a lock that ends with its process. */
 import { readlink } from 'node:fs/promises';
-import { lockFile } from '../file-lock.ts';
+import { lockFile } from '../../base/file-lock.ts';
 
 export interface Lock {
   /** Where the locked file is now, after moves of its folder; undefined once it has been removed. */

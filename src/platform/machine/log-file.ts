@@ -4,7 +4,7 @@
  * Since it is opened for appending, its process then goes on at the start.
  */
 import { open, rename, rm, stat, truncate, type FileHandle } from 'node:fs/promises';
-import { isMissing } from '../json-file.ts';
+import { isMissing } from '../../base/files.ts';
 
 /** Opens a process's log for appending; readable by its owner only. */
 export async function openLog(path: string): Promise<FileHandle> {

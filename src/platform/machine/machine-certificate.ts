@@ -1,6 +1,6 @@
 /** The certificate of the router's HTTPS on this machine: files of a secret that the user puts there and renews. */
-import { defined } from '../../app/defined.ts';
-import { UserError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import {
   CERTIFICATE_KEY,

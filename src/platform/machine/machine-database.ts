@@ -3,10 +3,10 @@
  * that the user has elsewhere, which is only asked whether it answers.
  */
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../app/defined.ts';
-import { OperationError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { readAccountFiles, renewed } from '../../database/agent/account-files.ts';
 import { probeDatabase } from '../../database/probe.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../../database/server/data-guard.ts';
@@ -18,7 +18,7 @@ import { ServerWatch, type Ask } from '../../database/server/server-watch.ts';
 import { volumeOf } from '../../database/server/volume.ts';
 import { memoryIn, serverPaths } from '../../database/single-server.ts';
 import { volumeWarnings } from '../../database/storage/volume-warning.ts';
-import { readIfThere } from '../json-file.ts';
+import { readIfThere } from '../../base/files.ts';
 import { databaseOf, type DatabaseMember, type DatabaseObservation } from '../observation.ts';
 import { PreparationOutdated } from '../platform.ts';
 import { logFile } from './machine-instances.ts';
@@ -86,7 +86,7 @@ export class MachineDatabase {
     while (!signal.aborted) {
       // What fails here is tried again, and is reported by the next start of a server.
       await this.#upkeep().catch(() => undefined);
-      await delay(GUARD_INTERVAL_MS, undefined, { signal, ref: false }).catch(() => undefined);
+      await sleep(GUARD_INTERVAL_MS, signal, { ref: false });
     }
   }
 

@@ -1,13 +1,13 @@
 /** The instances of all services as child processes of this machine. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { App, Health } from '../../app/model.ts';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { InstanceObservation } from '../observation.ts';
 import { HealthWatch } from './health-watch.ts';
 import { observeInstance } from './instance-state.ts';
-import { findMarked } from '../process-identity.ts';
+import { findMarked } from '../../base/process-identity.ts';
 import { listenedOn } from './port-holder.ts';
 import { choosePort } from './ports.ts';
 import type { ProcessRecord } from './process-record.ts';

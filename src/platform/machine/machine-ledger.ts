@@ -1,12 +1,12 @@
 /** The ledger on this machine: one process, beside the router and the database, which outlives the controller. */
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
+import { shortDigest } from '../../base/digest.ts';
 import { serverState, type ServerState } from '../../database/server/server-state.ts';
 import { ServerWatch } from '../../database/server/server-watch.ts';
 import type { LedgerObservation } from '../observation.ts';
-import { ownBuild } from '../own-build.ts';
-import { ownCompiledCode, ownProgram } from '../own-program.ts';
+import { ownBuild } from '../../base/own-build.ts';
+import { ownCompiledCode, ownProgram } from '../../base/own-program.ts';
 import { PreparationOutdated } from '../platform.ts';
 import type { DatabaseParts } from './database-parts.ts';
 import { logFile } from './machine-instances.ts';
@@ -130,8 +130,5 @@ export class MachineLedger {
 
 /** Whatever it is started from, including Holdfast's code: an upgrade restarts it. */
 function templateOf(prepared: PreparedLedger): string {
-  return createHash('sha256')
-    .update(JSON.stringify([prepared, ownBuild().code]))
-    .digest('hex')
-    .slice(0, 16);
+  return shortDigest(JSON.stringify([prepared, ownBuild().code]));
 }

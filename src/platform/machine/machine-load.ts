@@ -1,12 +1,12 @@
 /** Looks now and then at how much the instances have to do whose number follows that. */
 import { availableParallelism } from 'node:os';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { App, Service } from '../../app/model.ts';
 import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
 import { followsLoad, followsPins, type InstanceLoad, type LoadSample } from '../../scaling/load.ts';
 import { LoadLooks } from '../../scaling/load-looks.ts';
 import type { InstanceObservation, RouterObservation } from '../observation.ts';
-import { readMachine } from '../process-usage.ts';
+import { readMachine } from '../../base/process-usage.ts';
 
 export interface LoadSources {
   /** Users that the router keeps at each instance of a service. */

@@ -4,9 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
-import { OperationError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { groupCertificate } from '../../database/agent/account-files.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { MemberClient } from '../../database/agent/member-client.ts';
@@ -157,7 +157,7 @@ export class MachineMembers {
       lease = await store.read()
     ) {
       if (lease.state === 'active' && lease.wanted === null) await store.change(lease, { wanted: DATABASE });
-      await delay(POLL);
+      await sleep(POLL);
     }
     if (isFirstAtWork(await store.read())) await this.stop(hurry);
     const { primary } = await store.read();
@@ -268,7 +268,7 @@ export class MachineMembers {
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(SHUTDOWN_TIMEOUT)]);
     while (table.isRunning(id)) {
       if (limit.aborted) table.signal(id, 'SIGKILL');
-      await delay(POLL);
+      await sleep(POLL);
     }
   }
 }

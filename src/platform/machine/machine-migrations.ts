@@ -1,5 +1,5 @@
 /** Runs the migrator in this process, in the background, and remembers how far it is. */
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import { needsPerson } from '../../migration/migration-failure.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';

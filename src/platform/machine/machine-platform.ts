@@ -1,7 +1,7 @@
 /** The platform of one machine. It gives each step to the part that carries it out, and collects what the parts observe. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { availableParallelism, tmpdir } from 'node:os';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { App } from '../../app/model.ts';
 import { isCopied } from '../../routing/hand-over/copied-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';

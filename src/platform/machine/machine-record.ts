@@ -6,7 +6,7 @@ import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
 import { NO_LEASE, type Lease } from '../../database/replication/lease.ts';
 import type { RecordStore } from '../../database/server/data-guard.ts';
 import { advanced, EXISTED, stampOfLease } from '../../database/server/data-record.ts';
-import { writeJson } from '../json-file.ts';
+import { writeJson } from '../../base/files.ts';
 import { logFile } from './machine-instances.ts';
 import { DATABASE } from './process-record.ts';
 import { fileSettings } from './settings-file.ts';

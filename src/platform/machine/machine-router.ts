@@ -1,7 +1,7 @@
 /** The HAProxy process of a machine. It runs in `.holdfast/routing`, beside its configuration and maps. */
 import { basename, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
+import { sleep } from '../../base/sleep.ts';
 import { backendsOf } from '../../routing/router/config/app-backends.ts';
 import { haproxyArguments } from '../../routing/router/config/haproxy-config.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
@@ -10,7 +10,7 @@ import { RouterChanges, type RouterStructure } from '../../routing/router/router
 import { RouterFiles } from '../../routing/router/router-files.ts';
 import { isPinning, type RouterSpec } from '../../routing/router/config/router-spec.ts';
 import { RouterUnreachable, RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
-import { stateAfterEnd } from '../../scaling/backoff.ts';
+import { stateAfterEnd } from '../../base/backoff.ts';
 import type {
   BackendObservation,
   InstanceObservation,
@@ -18,7 +18,7 @@ import type {
   RouterObservation,
 } from '../observation.ts';
 import { PreparationOutdated } from '../platform.ts';
-import { requireProgram } from '../programs.ts';
+import { requireProgram } from '../../base/programs.ts';
 import { machineCertificate, observeCertificate } from './machine-certificate.ts';
 import { logFile } from './machine-instances.ts';
 import type { MachinePrepared } from './prepared.ts';

@@ -2,8 +2,8 @@
  * The hand-over of sessions on a machine. It asks instances for their state, tells them tables, and moves slots.
  * When two tables are made at the same time, the epoch in the stored files decides which one counts.
  */
-import { defined } from '../../app/defined.ts';
-import { OperationError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { OperationError } from '../../base/errors.ts';
 import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
 import { tableOfNobody } from '../../routing/hand-over/after-hand-over.ts';
 import type { HandOver } from '../../routing/hand-over/next-change.ts';

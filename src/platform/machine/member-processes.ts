@@ -1,14 +1,14 @@
 /** The processes of a database with several servers on this machine: what each is started with, and how its record tells that. */
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { shortDigest } from '../../base/digest.ts';
 import type { DatabaseAccounts } from '../../database/accounts.ts';
 import type { MemberSettings } from '../../database/agent/agent-settings.ts';
 import { writeProxyFiles } from '../../database/replication/proxy-files.ts';
-import { ownBuild } from '../own-build.ts';
-import { ownCompiledCode, ownProgram } from '../own-program.ts';
-import { requireProgram } from '../programs.ts';
+import { ownBuild } from '../../base/own-build.ts';
+import { ownCompiledCode, ownProgram } from '../../base/own-program.ts';
+import { requireProgram } from '../../base/programs.ts';
 import type { DatabaseParts } from './database-parts.ts';
 import { moveIdentity } from './database-layout.ts';
 import { logFile } from './machine-instances.ts';
@@ -125,5 +125,5 @@ export function templateOf(id: string, prepared: PreparedMembers): string {
   }));
   const revision = id === DATABASE_PROXY ? PROXY_REVISION : ownBuild().code;
   const told = JSON.stringify([known, memory, ...(writesAlone ? ['alone'] : []), revision, failoverTimeout]);
-  return `${AGENTS[topology]}-${createHash('sha256').update(told).digest('hex').slice(0, 16)}`;
+  return `${AGENTS[topology]}-${shortDigest(told)}`;
 }

@@ -1,10 +1,10 @@
 /** Migrations that a program of the application's own applies, such as that of a framework. */
-import { createHash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
-import { UserError } from '../../app/failure.ts';
+import { shortDigest } from '../../base/digest.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
-import { duration } from '../../app/words.ts';
+import { duration } from '../../base/format.ts';
+import { sleep } from '../../base/sleep.ts';
 import { GALERA_REFUSAL } from '../../database/tables/table-safety.ts';
 import { amongMigrators } from '../../migration/among-migrators.ts';
 import type { ReportProgress } from '../../migration/progress.ts';
@@ -40,10 +40,7 @@ export async function migrationCommand(
   if (run === undefined || service === undefined || url === undefined) return undefined;
   const env = { ...(await serviceEnvironment(app, service, endpoints, around)).all, INSTANCE: MIGRATIONS };
   const entries = Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  const id = createHash('sha256')
-    .update(JSON.stringify([run, entries]))
-    .digest('hex')
-    .slice(0, 16);
+  const id = shortDigest(JSON.stringify([run, entries]));
   return { id, run, env, url };
 }
 

@@ -4,9 +4,9 @@
  */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { UserError } from '../../app/failure.ts';
-import { findMarked, identify, isAlive, type ProcessIdentity } from '../process-identity.ts';
+import { errorCode, UserError } from '../../base/errors.ts';
+import { findMarked, identify, isAlive, type ProcessIdentity } from '../../base/process-identity.ts';
+import { sleep } from '../../base/sleep.ts';
 import { isDatabaseServer } from './process-record.ts';
 import { type StateFolder } from './state-folder.ts';
 import { checkStateFolder } from './open-state-folder.ts';
@@ -97,7 +97,7 @@ function signal(orphan: Orphan, signal: NodeJS.Signals): void {
   try {
     process.kill(orphan.id === CONTROLLER ? orphan.pid : -orphan.pid, signal);
   } catch (error) {
-    const gone = error instanceof Error && 'code' in error && error.code === 'ESRCH';
+    const gone = errorCode(error) === 'ESRCH';
     if (!gone) throw error;
   }
 }

@@ -3,7 +3,7 @@
  * is given one between the moment it is chosen and the moment its process listens.
  */
 import { createServer } from 'node:net';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 
 const FIRST = 20_000;
 const COUNT = 10_000;

@@ -1,9 +1,9 @@
 /** What the database of an application comes to on this machine: its servers with their ports, accounts, and URLs for the services. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { defined } from '../../app/defined.ts';
-import { hostAndPort } from '../../app/host-and-port.ts';
-import { UserError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { hostAndPort } from '../../base/host-and-port.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App, ExternalDatabase, OwnDatabase } from '../../app/model.ts';
 import {
   adminUser,
@@ -23,8 +23,8 @@ import { requireGalera } from '../../database/galera/provider.ts';
 import { topologyOf } from '../../database/replication/lease.ts';
 import { leaseVerdict } from '../../database/replication/lease-verdict.ts';
 import { requireSameName } from '../../database/same-name.ts';
-import { readIfThere, writeFileSafely } from '../json-file.ts';
-import { requireProgram } from '../programs.ts';
+import { readIfThere, writeFileSafely } from '../../base/files.ts';
+import { requireProgram } from '../../base/programs.ts';
 import type { Surroundings } from './environment.ts';
 import { externalUrl, replicaUrlsOf } from './external-database.ts';
 import type { KeptPorts } from './kept-ports.ts';

@@ -2,19 +2,19 @@
  * What an application comes to on this machine: values resolved, ports chosen, accounts known. The
  * result holds secrets and is never written or printed.
  */
-import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { getsDatabaseParts } from '../../app/database-variables.ts';
-import { defined } from '../../app/defined.ts';
-import { UserError } from '../../app/failure.ts';
+import { defined } from '../../base/defined.ts';
+import { shortDigest } from '../../base/digest.ts';
+import { UserError } from '../../base/errors.ts';
 import { listeningServices } from '../../app/listening-services.ts';
 import type { App, Service } from '../../app/model.ts';
 import type { MigrationSet } from '../../migration/migration-set.ts';
 import { lastContract } from '../../migration/release-phase.ts';
 import { readMigrations } from '../../migration/source.ts';
-import { ownBuild } from '../own-build.ts';
+import { ownBuild } from '../../base/own-build.ts';
 import type { Prepared, Standing } from '../platform.ts';
-import { requireProgram } from '../programs.ts';
+import { requireProgram } from '../../base/programs.ts';
 import type { Surroundings } from './environment.ts';
 import type { KeptPorts } from './kept-ports.ts';
 import { machineCertificate } from './machine-certificate.ts';
@@ -211,5 +211,5 @@ function structureOf(
 }
 
 function digest(value: unknown): string {
-  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16);
+  return shortDigest(JSON.stringify(value));
 }

@@ -6,8 +6,8 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { OperationError } from '../../app/failure.ts';
-import { readIfThere, removeFile, writeJson } from '../json-file.ts';
+import { OperationError } from '../../base/errors.ts';
+import { readIfThere, removeFile, writeJson } from '../../base/files.ts';
 
 /** Ids of the parts that are no instances. Further servers of the database are called `database-2` and so on. */
 export const DATABASE = 'database';

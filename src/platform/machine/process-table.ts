@@ -5,11 +5,12 @@
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { defined } from '../../app/defined.ts';
-import { failuresAfter } from '../../scaling/backoff.ts';
+import { defined } from '../../base/defined.ts';
+import { failuresAfter } from '../../base/backoff.ts';
+import { errorCode } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { openLog } from './log-file.ts';
-import { findMarked, identify, isAlive, MARK, type ProcessIdentity } from '../process-identity.ts';
+import { findMarked, identify, isAlive, MARK, type ProcessIdentity } from '../../base/process-identity.ts';
 import { readRecords, removeRecord, writeRecord, type ProcessRecord } from './process-record.ts';
 import { CLEAN_EXIT, describeExit } from './worker-exit.ts';
 
@@ -249,7 +250,7 @@ function kill(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {
-    const gone = error instanceof Error && 'code' in error && error.code === 'ESRCH';
+    const gone = errorCode(error) === 'ESRCH';
     if (!gone) throw error;
   }
 }

@@ -1,11 +1,11 @@
 /** What the router is told of a prepared application and its instances. Pure. */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { App } from '../../app/model.ts';
 import { backendsOf } from '../../routing/router/config/app-backends.ts';
 import { isProxied } from '../../routing/router/config/load-balancer.ts';
 import type { RouterSpec, ServerSpec } from '../../routing/router/config/router-spec.ts';
 import type { InstanceObservation } from '../observation.ts';
-import { inUrl } from '../../app/host-and-port.ts';
+import { inUrl } from '../../base/host-and-port.ts';
 import type { MachinePrepared } from './prepared.ts';
 
 /** What of a prepared application the router depends on. */

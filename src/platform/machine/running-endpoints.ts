@@ -1,7 +1,7 @@
 /** Where the router, the replicas and the ledger of an application listen, for a process that is not its controller. */
 import type { App } from '../../app/model.ts';
 import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
-import { readIfThere } from '../json-file.ts';
+import { readIfThere } from '../../base/files.ts';
 import { keptPorts } from './kept-ports.ts';
 import { ledgerFiles, ledgerUrl } from './prepared-ledger.ts';
 import { DATABASE_PROXY, LEDGER, ROUTER, type ProcessRecord } from './process-record.ts';

@@ -5,9 +5,9 @@
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { UserError } from '../../app/failure.ts';
-import { fileText } from '../../app/file-text.ts';
-import { isMissing, readIfThere } from '../json-file.ts';
+import { errorCode, UserError } from '../../base/errors.ts';
+import { fileText } from '../../base/file-text.ts';
+import { isMissing, readIfThere } from '../../base/files.ts';
 import type { StateFolder } from './state-folder.ts';
 
 /** A value kept under `name` (`SERVICE/VARIABLE`), made of `bytes` random bytes at the first call; base64url. */
@@ -28,7 +28,7 @@ export async function generatedValue(state: StateFolder, name: string, make: () 
     // Fails when somebody else was faster: then theirs is the value.
     await link(draft, path);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'EEXIST')) throw error;
+    if (errorCode(error) !== 'EEXIST') throw error;
   } finally {
     await rm(draft, { force: true });
   }

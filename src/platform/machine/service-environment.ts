@@ -1,6 +1,6 @@
 /** The environment of a service. Its instances, `holdfast run` and the command of `migrations.run` all get it from here. */
 import { getsDatabaseParts } from '../../app/database-variables.ts';
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { App, Service } from '../../app/model.ts';
 import { sessionVariables } from '../../protocol/session-variables.ts';
 import { callsUrl } from './calls-url.ts';

@@ -1,7 +1,7 @@
 /** The controller's settings in a file of the state folder. */
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { Settings, SettingsStore } from '../platform.ts';
-import { readIfThere, writeJson } from '../json-file.ts';
+import { readIfThere, writeJson } from '../../base/files.ts';
 import type { StateFolder } from './state-folder.ts';
 
 /**

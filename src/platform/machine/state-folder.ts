@@ -1,7 +1,7 @@
 /** `.holdfast/`, beside the file: where everything is that must outlive the controller. */
-import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { shortDigest } from '../../base/digest.ts';
 import { stateVersion } from './state-version.ts';
 
 /** The longest path of a Unix socket that every program takes (sun_path holds 108 bytes with its end). */
@@ -46,10 +46,7 @@ export function stateFolder(
 ): StateFolder {
   const root = join(appFolder, '.holdfast');
   const inside = join(root, 'run');
-  const short = join(
-    home.temp,
-    `holdfast-${home.uid}-${createHash('sha256').update(root).digest('hex').slice(0, 16)}`,
-  );
+  const short = join(home.temp, `holdfast-${home.uid}-${shortDigest(root)}`);
   // HAProxy expands variables in a socket's path, however they are escaped.
   const fits =
     Buffer.byteLength(join(inside, 'longest-name.sock')) <= SOCKET_PATH_BYTES && !inside.includes('$');
@@ -91,7 +88,7 @@ export function identityFile({ processes }: StateFolder, id: string): string {
 
 /** Names the application among all of this machine. */
 export function scopeOf({ root }: StateFolder): string {
-  return createHash('sha256').update(root).digest('hex').slice(0, 16);
+  return shortDigest(root);
 }
 
 /** Where the control socket of a running application listens. */

@@ -5,9 +5,9 @@
 import { lstat, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
-import { UserError } from '../../app/failure.ts';
-import { isMissing, readIfThere, writeJson } from '../json-file.ts';
-import { bootId } from '../process-identity.ts';
+import { UserError } from '../../base/errors.ts';
+import { isMissing, readIfThere, writeJson } from '../../base/files.ts';
+import { bootId } from '../../base/process-identity.ts';
 import type { StateFolder } from './state-folder.ts';
 
 const identitySchema = z.object({

@@ -5,11 +5,11 @@
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { decodeStored, encodeStored } from '../../routing/hand-over/stored-table.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { parseHistory, withChange, type TableChange } from '../../routing/table-history.ts';
-import { readIfThere, writeJson } from '../json-file.ts';
+import { readIfThere, writeJson } from '../../base/files.ts';
 import { TableJournal } from './table-journal.ts';
 
 /** By then whoever waits for a table has been sent it. */

@@ -8,7 +8,7 @@ import { copiedTable, isCopied, toldTable, type CopiedTable } from '../../routin
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { TableChange } from '../../routing/table-history.ts';
 import { applyChanges } from '../../protocol/table-changes.ts';
-import { readIfThere, removeFile } from '../json-file.ts';
+import { readIfThere, removeFile } from '../../base/files.ts';
 
 /** To read so many takes less than a second; to write a table whole now and then costs hardly anything. */
 const MOST_TABLES = 256;

@@ -1,7 +1,7 @@
 /** Refuses a change of the database's topology that its tables rule out, before any server restarts. */
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
 import { historyFile } from '../../database/replication/agent-server.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { decodeStoredText, decodeTableText } from '../router/published-structure.ts';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';

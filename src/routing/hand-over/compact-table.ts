@@ -4,7 +4,7 @@
  * upper bytes are mostly the same. 100 instances after 100,000 changes at random come to 0.85 MB.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { decodeTable, encodeTable, NOBODY, type EncodedTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';

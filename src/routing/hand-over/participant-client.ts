@@ -1,6 +1,6 @@
 /** What a controller asks of the instances of a service that hands sessions over, as docs/hand-over.md has it. */
 import { z } from 'zod';
-import { OperationError } from '../../app/failure.ts';
+import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { isAboutEpoch, type ToldTexts } from '../../protocol/told-texts.ts';
 
@@ -72,7 +72,7 @@ export async function askHandOver(url: string, token: string, order: HandOverOrd
 /** Whether nobody listened where an instance was asked. @param error of a question */
 export function isRefusal(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  return ('code' in error && error.code === 'ECONNREFUSED') || isRefusal(error.cause);
+  return errorCode(error) === 'ECONNREFUSED' || isRefusal(error.cause);
 }
 
 interface Question {

@@ -2,7 +2,7 @@
  * The table without those who are lost: the second owner takes over from an owner that has ended, or is silent while the
  * second owner has everything.
  */
-import { listed } from '../../app/words.ts';
+import { listed } from '../../base/format.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
 import type { CopiedTable } from './copied-table.ts';

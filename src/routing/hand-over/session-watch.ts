@@ -5,8 +5,8 @@
  * under an epoch that cannot be is none: epochs that nobody has would be used up, and users wait for whoever never takes a
  * table.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { askState, askTableEpoch, isRefusal, type ParticipantAnswer } from './participant-client.ts';
 
 /** An instance that may be asked. */
@@ -85,7 +85,7 @@ export class SessionWatch {
       return (ear.asking ??= this.#listenTo(ear, instance));
     });
     const enough = new AbortController();
-    const patience = sleep(PATIENCE_MS, undefined, { signal: enough.signal }).catch(() => undefined);
+    const patience = sleep(PATIENCE_MS, enough.signal);
     await Promise.race([Promise.all(asked), patience]);
     enough.abort();
     return new Map(instances.map(({ id }) => [id, this.#heard(id)]));

@@ -3,7 +3,7 @@
  * is given it: one that does not fit its key, or is not one, never takes the place of one that works.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
-import { UserError } from '../../app/failure.ts';
+import { UserError } from '../../base/errors.ts';
 
 /** Keys of a Secret of type kubernetes.io/tls, and files of a secret on a machine. */
 export const CERTIFICATE_KEY = 'tls.crt';

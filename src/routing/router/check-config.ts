@@ -1,7 +1,7 @@
 /** Lets HAProxy itself judge a configuration file before it is put in force. */
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
-import { OperationError, UserError } from '../../app/failure.ts';
+import { errorCode, OperationError, UserError } from '../../base/errors.ts';
 import { ALONE } from './config/haproxy-config.ts';
 
 /** A check parses the file and its maps: it takes a fraction of a second. */
@@ -32,7 +32,7 @@ export async function checkConfig(
   });
   if (error === null) return;
   signal?.throwIfAborted();
-  if ('code' in error && error.code === 'ENOENT') {
+  if (errorCode(error) === 'ENOENT') {
     throw new UserError(`HAProxy is missing (${binary}): install it, for example "apt-get install haproxy"`);
   }
   if (/unknown keyword 'lua-load'/.test(output)) {

@@ -3,7 +3,7 @@
  * `structure` in a ConfigMap. Which servers there are is not part of it; routers see that for themselves.
  */
 import { z } from 'zod';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
 import { type CopiedTable } from '../hand-over/copied-table.ts';
 import { decodeStored } from '../hand-over/stored-table.ts';
 import { decodeTable, type OwnerTable } from '../owner-table.ts';

@@ -2,8 +2,8 @@
  * Changes one HAProxy, on a machine or in a pod. It writes the files first and changes the running process after that.
  * So a HAProxy that is started from the files is right at any moment.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError } from '../../app/failure.ts';
+import { sleepOrThrow } from '../../base/sleep.ts';
+import { OperationError } from '../../base/errors.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { checkConfig } from './check-config.ts';
 import { haproxyConfig } from './config/haproxy-config.ts';
@@ -142,7 +142,7 @@ export class RouterChanges {
         signalReload();
         lostAt = performance.now() + SIGNAL_LOST_AFTER;
       }
-      await sleep(POLL, undefined, signal === undefined ? {} : { signal });
+      await sleepOrThrow(POLL, signal);
     }
   }
 }

@@ -1,6 +1,7 @@
 /** The files that HAProxy starts from: its configuration, its scripts, and the map of each stateful service. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorCode } from '../../base/errors.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { changesFile, EPOCH_ENTRY, freedFile, freedList, mapFile, ownerMap } from './config/router-maps.ts';
 import { CERTIFICATE_FILE } from './config/router-tls.ts';
@@ -44,7 +45,7 @@ export class RouterFiles {
   /** With the private key; undefined without a file. */
   async certificate(): Promise<string | undefined> {
     return readFile(join(this.#folder, CERTIFICATE_FILE), 'utf8').catch((error: unknown) => {
-      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
+      if (errorCode(error) === 'ENOENT') return undefined;
       throw error;
     });
   }

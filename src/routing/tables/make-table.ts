@@ -1,5 +1,5 @@
 /** The four owner tables by the names that they have in the file. */
-import { defined } from '../../app/defined.ts';
+import { defined } from '../../base/defined.ts';
 import type { TableKind } from '../../app/model.ts';
 import type { OwnerTable } from '../owner-table.ts';
 import { maglevTable } from './maglev.ts';

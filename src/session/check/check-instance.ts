@@ -1,5 +1,5 @@
 /** Checks a running instance, in any language, against the rules of docs/hand-over.md. */
-import { OperationError, UserError } from '../../app/failure.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
 import { firstRules, tableRules } from './interface-rules.ts';
 import { OtherInstance } from './other-instance.ts';
 import { requestRules } from './request-rules.ts';

@@ -1,5 +1,5 @@
 /** Rules about requests of users: what was acknowledged is kept, and nobody is answered by two. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../base/sleep.ts';
 import type { Rule } from './rule.ts';
 import { expectSame, RuleBroken, until, type Answer, type Stage } from './stage.ts';
 

@@ -1,8 +1,8 @@
 /** What a rule of the hand-over protocol is checked with: the instance, another one, and a controller that tells tables. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { OperationError } from '../../app/failure.ts';
+import { OperationError } from '../../base/errors.ts';
+import { sleep } from '../../base/sleep.ts';
 import { SLOTS, slotOf } from '../../protocol/slot.ts';
 import { encodeToldTable } from '../../protocol/table-form.ts';
 import { NOBODY, type Member, type ToldTable } from '../../protocol/told-table.ts';

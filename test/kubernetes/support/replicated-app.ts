@@ -1,5 +1,5 @@
 /** An App whose database has several servers, in a namespace of its own, and what tests ask of it. */
-import { valueAt } from '../../../src/app/raw-value.ts';
+import { valueAt } from '../../../src/base/raw-value.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
 import type { Lease } from '../../../src/database/replication/lease.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';

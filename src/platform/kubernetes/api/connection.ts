@@ -4,8 +4,8 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inUrl } from '../../../app/host-and-port.ts';
-import { UserError } from '../../../app/failure.ts';
+import { inUrl } from '../../../base/host-and-port.ts';
+import { UserError } from '../../../base/errors.ts';
 import { keptFor } from './kept-for.ts';
 
 /** Who we are: a bearer token, a client certificate, both or none. */

@@ -4,8 +4,8 @@
  */
 import http from 'node:http';
 import https from 'node:https';
-import { socketHost } from '../../../app/host-and-port.ts';
-import { defined } from '../../../app/defined.ts';
+import { socketHost } from '../../../base/host-and-port.ts';
+import { defined } from '../../../base/defined.ts';
 import type { Credentials, KubeConnection } from './connection.ts';
 import { KubeUnreachable } from './kube-error.ts';
 import { tunnelPool } from './tunnel.ts';

@@ -1,5 +1,5 @@
 /** What a credential plugin is told of the cluster if it wants to know (`provideClusterInfo`). Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { KubeConnection } from './connection.ts';
 import type { ClusterEntry } from './kubeconfig-file.ts';
 

@@ -5,8 +5,8 @@
  */
 import { execFile } from 'node:child_process';
 import { z } from 'zod';
-import { defined } from '../../../app/defined.ts';
-import { OperationError, UserError } from '../../../app/failure.ts';
+import { defined } from '../../../base/defined.ts';
+import { OperationError, UserError } from '../../../base/errors.ts';
 import type { Credentials, Environment } from './connection.ts';
 import type { ExecCluster } from './exec-cluster.ts';
 import { keptFor } from './kept-for.ts';

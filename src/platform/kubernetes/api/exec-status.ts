@@ -2,7 +2,7 @@
  * How a command in a container has ended, from the frames of its WebSocket (RFC 6455, 5.2). In `v4.channel.k8s.io` the first byte of a
  * message is its channel, and one channel carries a Status at the end. Pure.
  */
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 
 const STATUS_CHANNEL = 3;
 const CONTINUATION = 0;

@@ -3,7 +3,7 @@
  * watch: it goes on from the last version it saw, lists again when that is no longer kept, and compares the
  * whole list now and then in case an event was lost. It never shows an older state after a newer one.
  */
-import { restartDelay, type Backoff } from '../../../scaling/backoff.ts';
+import { restartDelay, type Backoff } from '../../../base/backoff.ts';
 import { isPutOff, KubeUnreachable } from './kube-error.ts';
 import type { KubeClient } from './kube-client.ts';
 import { keyOf, type KubeObject, type ResourceType } from './kube-object.ts';

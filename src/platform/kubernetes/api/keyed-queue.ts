@@ -3,7 +3,7 @@
  * looked at once; one key is never looked at twice at the same time; a failure is tried again, later each
  * time. A key that is neither waiting, nor under way, nor failing takes no memory.
  */
-import { restartDelay, type Backoff } from '../../../scaling/backoff.ts';
+import { restartDelay, type Backoff } from '../../../base/backoff.ts';
 
 /** Time as the queue needs it; ms. */
 export interface Timers {

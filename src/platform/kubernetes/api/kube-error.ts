@@ -2,7 +2,7 @@
  * What can go wrong with the API server, as its callers tell it apart: it answered with a refusal
  * (KubeApiError), or there was no usable answer and so nobody knows what happened (KubeUnreachable).
  */
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 import type { ResourceType } from './kube-object.ts';
 
 /** The parts of a `Status` object that are used (meta/v1). */

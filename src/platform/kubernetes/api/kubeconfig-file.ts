@@ -5,7 +5,7 @@
 import { dirname, resolve } from 'node:path';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 
 const text = z.string().optional();
 const flag = z.boolean().optional();

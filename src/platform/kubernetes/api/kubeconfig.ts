@@ -5,8 +5,8 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { defined } from '../../../app/defined.ts';
-import { UserError } from '../../../app/failure.ts';
+import { defined } from '../../../base/defined.ts';
+import { errorCode, UserError } from '../../../base/errors.ts';
 import type { Credentials, Environment, KubeConnection } from './connection.ts';
 import { execCluster, type ExecCluster } from './exec-cluster.ts';
 import { pluginCredentials } from './exec-plugin.ts';
@@ -108,7 +108,7 @@ async function readFiles(paths: readonly string[]): Promise<{ path: string; text
       try {
         return [{ path, text: await readFile(path, 'utf8') }];
       } catch (error) {
-        const { code } = error as NodeJS.ErrnoException;
+        const code = errorCode(error);
         if (code === 'ENOENT') return [];
         throw new UserError(`Cannot read the kubeconfig ${path} (${code ?? 'unknown'})`, { cause: error });
       }

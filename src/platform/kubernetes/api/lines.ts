@@ -1,5 +1,5 @@
 import { StringDecoder } from 'node:string_decoder';
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 
 /** Longer than any object that etcd can hold; in characters. */
 const LONGEST_LINE = 16 * 1024 * 1024;

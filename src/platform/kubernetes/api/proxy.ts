@@ -3,8 +3,8 @@
  * (https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config). Pure.
  */
 import { BlockList, isIP } from 'node:net';
-import { socketHost } from '../../../app/host-and-port.ts';
-import { UserError } from '../../../app/failure.ts';
+import { socketHost } from '../../../base/host-and-port.ts';
+import { UserError } from '../../../base/errors.ts';
 import type { Environment } from './connection.ts';
 
 /** @returns a URL; undefined when the server is reached directly. @throws UserError for a proxy of an unknown kind */

@@ -1,4 +1,4 @@
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 
 /**
  * The time for which a process leads, by its own monotonic clock; each renewal lengthens it. What is lost

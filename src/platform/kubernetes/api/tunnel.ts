@@ -4,7 +4,7 @@ import https from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as secure, type ConnectionOptions } from 'node:tls';
-import { hostAndPort, socketHost } from '../../../app/host-and-port.ts';
+import { hostAndPort, socketHost } from '../../../base/host-and-port.ts';
 import { KubeUnreachable } from './kube-error.ts';
 
 /** How long the proxy may take to reach the server; ms. */

@@ -2,7 +2,7 @@
  * A watch: one JSON event a line, until the server ends it
  * (https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes).
  */
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 import type { KubeClient } from './kube-client.ts';
 import { KubeApiError, parseObject, type KubeStatus } from './kube-error.ts';
 import type { KubeObject, ResourceType } from './kube-object.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { DataStamp } from '../../../database/data-stamp.ts';
 import { NO_LEASE } from '../../../database/replication/lease.ts';
 import { acceptance, EXISTED } from '../../../database/server/data-record.ts';

@@ -3,9 +3,9 @@
  * outside the plan, because an App that takes writes would otherwise stop being ready once a minute.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import { parseStamp, type DataStamp } from '../../../database/data-stamp.ts';
 import { advanced, EXISTED, nextStamp, stampOfLease } from '../../../database/server/data-record.ts';
 import type { Settings } from '../../platform.ts';

@@ -2,10 +2,10 @@
  * The lease of a replicated database in a ConfigMap, and where each member is: pods get another address with each start. Of two
  * writers of the same version the API server refuses one.
  */
-import { abortable } from '../../../app/abortable.ts';
+import { abortable } from '../../../base/abortable.ts';
 import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
+import { sleepOrThrow } from '../../../base/sleep.ts';
 import { NO_LEASE, parseLease, type Lease, type LeaseChange } from '../../../database/replication/lease.ts';
 import type { LeaseStore } from '../../../database/replication/lease-store.ts';
 import type { KubeClient } from '../api/kube-client.ts';
@@ -173,7 +173,7 @@ export class ConfigMapLease implements LeaseStore {
         return await this.#ask(signal);
       } catch (error) {
         if (!(error instanceof KubeUnreachable)) throw error;
-        await delay(AGAIN, undefined, { signal });
+        await sleepOrThrow(AGAIN, signal);
       }
     }
   }

@@ -1,5 +1,5 @@
 /** The lease of a database as a pod of it has it, by the service account of the pod. */
-import { messageOf } from '../../../app/failure.ts';
+import { messageOf } from '../../../base/errors.ts';
 import { inClusterConnection, type Environment } from '../api/connection.ts';
 import { Informer } from '../api/informer.ts';
 import { KubeClient } from '../api/kube-client.ts';

@@ -2,9 +2,9 @@
  * What the agents of single servers say. They may not use the API server, so the controller polls them. It does so in the background,
  * because an agent that can't be reached must not slow the reconcile loop down.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { inUrl } from '../../../app/host-and-port.ts';
+import { inUrl } from '../../../base/host-and-port.ts';
+import { sleep } from '../../../base/sleep.ts';
 import { agentStateSchema, type AgentState } from '../../../database/agent/agent-state.ts';
 import { PORTS } from '../objects/names.ts';
 import { holds, type Pod } from '../observe/kinds.ts';
@@ -89,7 +89,7 @@ export class SingleAgents {
         polled.report = report;
         wake(app);
       }
-      await delay(how.interval, undefined, { signal, ref: false }).catch(() => undefined);
+      await sleep(how.interval, signal, { ref: false });
     }
   }
 }

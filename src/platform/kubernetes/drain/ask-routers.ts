@@ -2,6 +2,7 @@
 import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { request, type RequestOptions } from 'node:http';
+import { errorCode } from '../../../base/errors.ts';
 import { readAnswer, readSlots, type RouterAnswer } from './drain-verdict.ts';
 import type { DrainSettings } from './drain-settings.ts';
 
@@ -78,7 +79,7 @@ async function resolve(name: string): Promise<string[]> {
   try {
     return [...new Set((await lookup(name, { all: true })).map(({ address }) => address))];
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOTFOUND') return [];
+    if (errorCode(error) === 'ENOTFOUND') return [];
     throw error;
   }
 }
@@ -96,9 +97,7 @@ function ask(options: RequestOptions): Promise<Reply> {
       response.on('error', () => resolve(undefined));
       response.on('end', () => resolve(response.statusCode === 200 ? { body } : undefined));
     });
-    asked.on('error', (error) =>
-      resolve('code' in error && error.code === 'ECONNREFUSED' ? 'refused' : undefined),
-    );
+    asked.on('error', (error) => resolve(errorCode(error) === 'ECONNREFUSED' ? 'refused' : undefined));
     asked.end();
   });
 }

@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleepOrThrow } from '../../../base/sleep.ts';
 import { askRelease, askSlots, askState } from './ask-routers.ts';
 import { heldBackFor, RELEASED_WITHIN, type DrainSettings } from './drain-settings.ts';
 import { describeRound, isDrained, unanswered, type Found } from './drain-verdict.ts';
@@ -67,7 +67,7 @@ async function isTerminating({ termination }: DrainSettings, signal: AbortSignal
   const giveUp = performance.now() + termination.within;
   while (!existsSync(termination.file)) {
     if (performance.now() >= giveUp) return false;
-    await sleep(TERMINATION_POLL, undefined, { signal });
+    await sleepOrThrow(TERMINATION_POLL, signal);
   }
   return true;
 }
@@ -85,7 +85,7 @@ async function drainedInTime({ settings, log }: Drain, signal: AbortSignal): Pro
     const about = typeof round === 'string' ? round : describeRound(round);
     if (about !== said && !limit.aborted) log(`waits: ${about}`);
     said = about;
-    await sleep(PAUSE, undefined, { signal: either }).catch(() => signal.throwIfAborted());
+    await sleepOrThrow(PAUSE, either).catch(() => signal.throwIfAborted());
   }
   return false;
 }
@@ -105,6 +105,6 @@ async function release({ settings, log }: Drain, signal: AbortSignal): Promise<v
     const open = typeof round === 'string' ? [round] : unanswered(round);
     if (open.length === 0) return log('all users have been let go');
     if (limit.aborted) return log(`ends although these have not let the users go: ${open.join(', ')}`);
-    await sleep(RELEASE_PAUSE, undefined, { signal: either }).catch(() => signal.throwIfAborted());
+    await sleepOrThrow(RELEASE_PAUSE, either).catch(() => signal.throwIfAborted());
   }
 }

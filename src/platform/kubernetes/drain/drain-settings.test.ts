@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import { drainSettings, heldBackFor } from './drain-settings.ts';
 
 const env = {

@@ -1,5 +1,5 @@
 /** What the container that holds an instance's end back is told by its environment. */
-import { durationIn, textIn, type Environment } from '../../../app/environment.ts';
+import { durationIn, textIn, type Environment } from '../../../base/environment.ts';
 
 /** How long routers are asked to let the users go when they do not answer; ms. Pods have as long beyond their drain time. */
 export const RELEASED_WITHIN = 10_000;

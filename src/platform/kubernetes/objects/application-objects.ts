@@ -1,7 +1,7 @@
 /** Everything that an application consists of on a cluster, as objects. Pure. */
-import { createHash } from 'node:crypto';
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
+import { shortDigest } from '../../../base/digest.ts';
 import type { Lease } from '../../../database/replication/lease.ts';
 import type { OwnerReference } from '../api/kube-object.ts';
 import type { Secret } from '../observe/kinds.ts';
@@ -120,6 +120,6 @@ function object(text: string | undefined): object | undefined {
 function secretValues(keys: readonly SecretKey[], { secret }: Surroundings): string[] {
   return keys.map(({ secret: name, key }) => {
     const value = secret(name)?.data?.[key] ?? '';
-    return createHash('sha256').update(`${name} ${key} ${value}`).digest('hex').slice(0, 16);
+    return shortDigest(`${name} ${key} ${value}`);
   });
 }

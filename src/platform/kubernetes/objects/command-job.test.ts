@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, IMAGES, podTemplates } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import { renderedObjects } from '../verbs/rendered-objects.ts';
 import { commandSetOf, migrationCommand } from './command-job.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import { FULL, surroundings } from '../../../../test/simulation/rendered.ts';
 import { NO_LEASE, type Lease } from '../../../database/replication/lease.ts';
 import { foundation } from './application-objects.ts';

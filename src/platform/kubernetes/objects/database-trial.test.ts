@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../api/kube-object.ts';
 import { databaseTrial } from './database-trial.ts';
 

@@ -2,7 +2,7 @@
  * Whether the database could be started as it is wanted, tried beside the server that runs: a Job with the new image that takes
  * what the new server takes more than the old one, on the same node. A server that runs is not ended for one that can't start. Pure.
  */
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../api/kube-object.ts';
 import { quantity } from '../api/quantity.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';

@@ -1,5 +1,5 @@
 /** What the ConfigMap of a service's owners holds: the table, and what became of it of late. Pure. */
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 import { encodeStored } from '../../../routing/hand-over/stored-table.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import { decodeStoredText, HISTORY_KEY, TABLE_KEY } from '../../../routing/router/published-structure.ts';

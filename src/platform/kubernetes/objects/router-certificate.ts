@@ -1,5 +1,5 @@
 /** The certificate in a Secret of type kubernetes.io/tls. Pure. */
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
 import {
   CERTIFICATE_KEY,

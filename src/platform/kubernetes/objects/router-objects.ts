@@ -1,5 +1,5 @@
 /** The objects of an application's routers: HAProxy with its driver, two or more. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';

@@ -1,5 +1,5 @@
 /** What the routers are told of an application: routes and services, not instances. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
 import { backendsOf } from '../../../routing/router/config/app-backends.ts';

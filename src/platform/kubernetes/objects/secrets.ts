@@ -2,7 +2,7 @@
  * The Secrets of an application. What is there already stays; what is missing is made anew with the
  * randomness that is given. Nothing is written here. Pure.
  */
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import { SecretIsMissing } from '../../platform.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';

@@ -1,6 +1,6 @@
 /** The environment of a service's containers: values as they are, secrets by reference. Pure. */
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { migratorUser, serviceUser } from '../../../database/accounts.ts';

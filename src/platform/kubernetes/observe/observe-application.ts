@@ -1,6 +1,6 @@
 /** Everything that the planner needs to know of an application on a cluster. Reads a view of it, and asks the routers for users. */
-import { hostAndPort } from '../../../app/host-and-port.ts';
-import { defined } from '../../../app/defined.ts';
+import { hostAndPort } from '../../../base/host-and-port.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { parseConnectionUrl } from '../../../database/connection-url.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';

@@ -1,5 +1,5 @@
 /** The pod of a server of the database becomes an observation. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import { mismatchProblem } from '../../../database/server/data-record.ts';
 import type { DatabaseMember } from '../../observation.ts';
 import type { AgentReport } from '../database/single-agents.ts';

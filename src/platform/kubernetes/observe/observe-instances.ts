@@ -1,5 +1,5 @@
 /** Pods become instances. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { InstanceObservation, InstanceState } from '../../observation.ts';
 import { ANNOTATIONS, PORTS, SERVICE_LABEL } from '../objects/names.ts';

@@ -1,5 +1,5 @@
 /** The processes of the ledger become an observation. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { LedgerObservation } from '../../observation.ts';
 import { ANNOTATIONS, namesOf } from '../objects/names.ts';

@@ -1,5 +1,5 @@
 /** How much the instances have to do whose number Holdfast itself has follow that: an autoscaler knows neither users nor requests. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { followsPins, followsUsers, type InstanceLoad, type LoadSample } from '../../../scaling/load.ts';
 import type { LoadLooks } from '../../../scaling/load-looks.ts';

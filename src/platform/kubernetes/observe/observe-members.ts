@@ -1,5 +1,5 @@
 /** Which server of a database with several does what, and which one has to be started anew. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { topologyOf, type Lease } from '../../../database/replication/lease.ts';

@@ -1,6 +1,6 @@
 /** The Jobs of a set of migrations become an observation. Pure. */
-import { defined } from '../../../app/defined.ts';
-import { valueAt } from '../../../app/raw-value.ts';
+import { defined } from '../../../base/defined.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import { readNames, readReport, type JobReport } from '../../../migration/job-report.ts';
 import type { ContractObservation, MigrationsObservation } from '../../observation.ts';
 import { ANNOTATIONS } from '../objects/names.ts';

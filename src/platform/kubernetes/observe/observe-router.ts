@@ -2,7 +2,7 @@
  * The routers become an observation. They follow instances and tables by themselves, so what is published
  * is what they work by, or will in a moment; an owner that they don't know yet is waited for by them. Pure.
  */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
 import type { BackendObservation, InstanceObservation, RouterObservation } from '../../observation.ts';

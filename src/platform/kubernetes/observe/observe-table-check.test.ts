@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { FULL, surroundings } from '../../../../test/simulation/rendered.ts';
 import type { App } from '../../../app/model.ts';
 import { appFromData } from '../../../app/parse.ts';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
 import { NO_LEASE } from '../../../database/replication/lease.ts';
 import { foundation } from '../objects/application-objects.ts';

@@ -1,8 +1,8 @@
 /** Whether a topology change has to wait for the check of the tables, and what the check has found. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { App } from '../../../app/model.ts';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
 import type { DatabaseTrial } from '../../observation.ts';
 import type { KubeObject } from '../api/kube-object.ts';

@@ -1,5 +1,5 @@
 /** Whether the database that runs has to wait for the trial of the one that is wanted. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { DatabaseTrial } from '../../observation.ts';
 import type { AppRef, ClusterView } from '../cluster-view.ts';

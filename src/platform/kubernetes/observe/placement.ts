@@ -1,5 +1,5 @@
 /** Which nodes can take pods, and which pods share a node although they need not. Pure. */
-import { listed } from '../../../app/words.ts';
+import { listed } from '../../../base/format.ts';
 import { SERVICE_LABEL, ZONE_LABEL } from '../objects/names.ts';
 import { holds, type Node, type Pod } from './kinds.ts';
 

@@ -1,5 +1,5 @@
 /** Answers what a router is asked, from what HAProxy says at that moment. */
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 import type {
   HaproxyRouter,
   ObservedBackend,

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { haproxyArguments } from '../../../routing/router/config/haproxy-config.ts';
-import { requireProgram } from '../../programs.ts';
+import { requireProgram } from '../../../base/programs.ts';
 
 export interface ProcessPlace {
   /** The folder with its maps. */

@@ -1,5 +1,5 @@
 /** What HAProxy is configured with, from what a router sees. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
 import type { ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import { isPinning, type RouterSpec } from '../../../routing/router/config/router-spec.ts';

@@ -1,5 +1,5 @@
 /** Watches of the real Kubernetes API, from inside a pod. */
-import { messageOf } from '../../../app/failure.ts';
+import { messageOf } from '../../../base/errors.ts';
 import { inClusterConnection, type Environment } from '../api/connection.ts';
 import { Informer } from '../api/informer.ts';
 import { KubeClient } from '../api/kube-client.ts';

@@ -2,7 +2,7 @@
  * A router teaches its pins to those only that its configuration names. So one that starts waits until the
  * others have it in theirs, and know the pins: HAProxy asks for their pins once, when it starts, and not again.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleepOrThrow } from '../../../base/sleep.ts';
 import { PORTS } from '../objects/names.ts';
 import { routerState, TOKEN_HEADER, type RouterState } from '../../../routing/router/router-state.ts';
 import type { RouterPeer } from './router-view.ts';
@@ -41,7 +41,7 @@ export async function untilPeersKnow(introduction: Introduction, signal: AbortSi
       );
       return { strangers: strangers.map(({ peer }) => peer.name), havePins };
     }
-    await sleep(POLL, undefined, { signal });
+    await sleepOrThrow(POLL, signal);
   }
 }
 

@@ -2,16 +2,16 @@
  * The loop of one router of a cluster. Each round reads what is published, asks HAProxy, and carries the plan out.
  * A round looks only at the present, so nothing is lost when it fails. A HAProxy that dies is started again.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf, OperationError } from '../../../app/failure.ts';
+import { messageOf, OperationError } from '../../../base/errors.ts';
+import { sleep, sleepOrThrow } from '../../../base/sleep.ts';
 import { HaproxyRouter, type ObservedRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import { RouterChanges, type RouterStructure } from '../../../routing/router/router-changes.ts';
 import { RouterFiles } from '../../../routing/router/router-files.ts';
 import { hasPins } from '../../../routing/router/config/router-spec.ts';
 import { RuntimeSocket } from '../../../routing/router/runtime/runtime-socket.ts';
 import { SharedPins } from '../../../routing/router/runtime/shared-pins.ts';
-import { failuresAfter, restartDelay } from '../../../scaling/backoff.ts';
-import { requireProgram } from '../../programs.ts';
+import { failuresAfter, restartDelay } from '../../../base/backoff.ts';
+import { requireProgram } from '../../../base/programs.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointMemory, type ToldByHaproxy } from './endpoint-memory.ts';
 import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
@@ -117,7 +117,7 @@ export class RouterDriver {
       this.#news = Promise.withResolvers();
       const rest = await this.#round(signal).catch((error: unknown) => this.#failed(error, signal));
       const over = new AbortController();
-      const rested = sleep(rest, undefined, { signal: AbortSignal.any([signal, over.signal]) });
+      const rested = sleepOrThrow(rest, AbortSignal.any([signal, over.signal]));
       await Promise.race([this.#news.promise, rested.catch(() => undefined)]);
       over.abort();
     }

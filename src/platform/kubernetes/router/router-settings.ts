@@ -1,7 +1,7 @@
 /** What a router pod is told by its environment. */
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import { durationIn, textIn, type Environment } from '../../../app/environment.ts';
+import { durationIn, textIn, type Environment } from '../../../base/environment.ts';
 import { PORTS } from '../objects/names.ts';
 
 export interface RouterSettings {

@@ -3,8 +3,8 @@
  * owner table of each stateful service, and EndpointSlices. What it once knew stays known while the API is
  * away, a table never goes back to an older epoch, and a damaged publication leaves the last good one.
  */
-import { messageOf } from '../../../app/failure.ts';
-import { defined } from '../../../app/defined.ts';
+import { messageOf } from '../../../base/errors.ts';
+import { defined } from '../../../base/defined.ts';
 import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../api/kube-object.ts';
 import { APP_LABEL, namesOf } from '../objects/names.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';

@@ -1,8 +1,8 @@
 /** One router of an application on a cluster: HAProxy, its driver, and the state API, from start to end. */
 import { mkdir, readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createAdaptorServer } from '@hono/node-server';
+import { sleep } from '../../../base/sleep.ts';
 import { PORTS } from '../objects/names.ts';
 import { askedRouter } from './asked-router.ts';
 import { RouterDriver } from './router-driver.ts';
@@ -45,7 +45,7 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   try {
     await aborted(interrupted);
     log(`ends: serves for another ${settings.grace / 1_000} s, then sends its clients elsewhere`);
-    await sleep(settings.grace, undefined, { signal: hurried }).catch(() => undefined);
+    await sleep(settings.grace, hurried);
     await driver.sendAway(LEAVE_WITHIN, hurried);
   } finally {
     rounds.abort();

@@ -1,5 +1,5 @@
 /** Sends the clients of a router that ends elsewhere, while it goes on serving them. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../../base/sleep.ts';
 import type { HaproxyRouter } from '../../../routing/router/runtime/haproxy-router.ts';
 import { RouterUnreachable } from '../../../routing/router/runtime/runtime-socket.ts';
 import type { HaproxyProcess } from './haproxy-process.ts';
@@ -22,7 +22,7 @@ export async function untilDeserted(
     const { isEmpty, made } = await look(haproxy, process);
     if (made !== quiet.made) quiet = { made, since: performance.now() };
     if (isEmpty && performance.now() - quiet.since >= QUIET) return;
-    await sleep(POLL, undefined, { signal: limit }).catch(() => undefined);
+    await sleep(POLL, limit);
   }
 }
 

@@ -2,8 +2,8 @@
  * The state API of a router: for the kubelet's probes, the other routers, the containers that hold the end
  * of an instance back, and the controller. Everything but the probes needs the application's internal token.
  */
-import { createHash, timingSafeEqual } from 'node:crypto';
 import { Hono } from 'hono';
+import { isSameSecret } from '../../../base/digest.ts';
 import { TOKEN_HEADER, type InstanceState, type RouterState } from '../../../routing/router/router-state.ts';
 
 /** What a router can be asked. Each rejects while HAProxy does not answer. */
@@ -24,7 +24,7 @@ export function stateApi(router: AskedRouter): Hono {
   api.get('/live', (c) => c.text('live\n'));
   api.get('/ready', (c) => (router.isReady ? c.text('ready\n') : c.text('not ready\n', 503)));
   api.use(async (c, next) => {
-    if (isSame(c.req.header(TOKEN_HEADER) ?? '', await router.token())) return next();
+    if (isSameSecret(c.req.header(TOKEN_HEADER) ?? '', await router.token())) return next();
     return c.json({ error: `the header ${TOKEN_HEADER} is missing or wrong` }, 401);
   });
   api.get('/state', async (c) => c.json(await router.state()));
@@ -44,10 +44,4 @@ export function stateApi(router: AskedRouter): Hono {
   });
   api.onError((error, c) => c.json({ error: error.message }, 503));
   return api;
-}
-
-/** Takes the same time however much of it is right. */
-function isSame(given: string, token: string): boolean {
-  const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
-  return token !== '' && timingSafeEqual(digest(given), digest(token));
 }

@@ -1,5 +1,5 @@
 /** Finds and changes the App of an application. What is changed is what was read, or it is read again. */
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { isConflict, isNotFound } from '../api/kube-error.ts';
 import { RESOURCE_TYPES } from '../api/kube-object.ts';

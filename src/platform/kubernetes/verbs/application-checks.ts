@@ -1,5 +1,5 @@
 /** What an application needs of its cluster, and the user of their rights. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import { RESOURCE_TYPES } from '../api/kube-object.ts';
 import { APP_LABEL } from '../objects/names.ts';
 import { isScaledByLoad } from '../objects/service-objects.ts';

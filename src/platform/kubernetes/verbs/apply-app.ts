@@ -2,7 +2,7 @@
  * Server-side apply of an App, so that what others set stays theirs: where they disagree with the file,
  * nothing is changed and they are named, unless they are to be overruled.
  */
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { isConflict, parseObject, refusal, type KubeApiError } from '../api/kube-error.ts';
 import { objectPath, RESOURCE_TYPES } from '../api/kube-object.ts';

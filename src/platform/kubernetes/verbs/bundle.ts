@@ -1,6 +1,6 @@
 /** All that `deploy` sends: the spec of the App and, where they come from a folder, the migrations. */
 import { resolve } from 'node:path';
-import { isMap } from '../../../app/raw-value.ts';
+import { isMap } from '../../../base/raw-value.ts';
 import { RESOURCE_TYPES } from '../api/kube-object.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import type { AppRef } from './app-access.ts';

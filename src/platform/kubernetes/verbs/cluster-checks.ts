@@ -1,5 +1,5 @@
 /** What a first-time user of a cluster would trip over, each with what to do about it. */
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import { clusterMismatch, describeVersions } from '../../version-mismatch.ts';
 import { isForbidden, KubeUnreachable, parseObject } from '../api/kube-error.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../api/kube-object.ts';

@@ -1,7 +1,7 @@
 /** Which versions of Holdfast a cluster has, as far as the user may see them. */
-import { defined } from '../../../app/defined.ts';
-import { valueAt } from '../../../app/raw-value.ts';
-import { version } from '../../own-build.ts';
+import { defined } from '../../../base/defined.ts';
+import { valueAt } from '../../../base/raw-value.ts';
+import { version } from '../../../base/own-build.ts';
 import { UNREPORTED, type ClusterVersions } from '../../version-mismatch.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { isForbidden, isNotFound } from '../api/kube-error.ts';

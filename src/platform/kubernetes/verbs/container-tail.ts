@@ -1,5 +1,5 @@
 /** Follows the output of one container over its restarts and over broken connections. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../../base/sleep.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { KubeApiError } from '../api/kube-error.ts';
 import { lines } from '../api/lines.ts';
@@ -36,7 +36,7 @@ export class ContainerTail {
       // What has ended is read once more, in case it wrote something since.
       if (source.running || !isRead) await this.#read(source, signal);
       isRead = !source.running;
-      await sleep(PAUSE, undefined, { signal }).catch(() => undefined);
+      await sleep(PAUSE, signal);
     }
   }
 

@@ -1,7 +1,7 @@
 /** Where two values differ, as a list of paths. What may be a secret is never part of the answer. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { formatPath } from '../../../app/file-error.ts';
-import { isMap } from '../../../app/raw-value.ts';
+import { isMap } from '../../../base/raw-value.ts';
 
 export interface Difference {
   readonly path: string;

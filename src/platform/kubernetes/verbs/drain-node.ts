@@ -1,7 +1,7 @@
 /** Empties a node of the pods of one application, as `kubectl drain` does of all. */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { App } from '../../../app/model.ts';
+import { sleep } from '../../../base/sleep.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES } from '../api/kube-object.ts';
 import { APP_LABEL, SERVICE_LABEL } from '../objects/names.ts';
@@ -73,7 +73,7 @@ export async function evictFrom(
       return `${left.map(({ metadata }) => metadata.name).join(', ')} did not leave ${node}`;
     for (const { metadata } of left)
       if (metadata.deletionTimestamp === undefined) await client.evict({ namespace, name: metadata.name });
-    await sleep(PAUSE, undefined, { signal }).catch(() => undefined);
+    await sleep(PAUSE, signal);
   }
 }
 

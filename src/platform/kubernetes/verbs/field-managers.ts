@@ -4,7 +4,7 @@
  * applies must be the one who set everything that stands there: otherwise a key that the file has no more
  * would stay. Pure.
  */
-import { isMap } from '../../../app/raw-value.ts';
+import { isMap } from '../../../base/raw-value.ts';
 
 /** The name under which Holdfast sets fields. */
 export const MANAGER = 'holdfast';

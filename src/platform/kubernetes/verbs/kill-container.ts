@@ -1,5 +1,5 @@
 /** Kills all processes of a container of Holdfast's own at once, as a crash does. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '../../../base/sleep.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../api/kube-object.ts';
 import type { Lease } from '../api/lease.ts';

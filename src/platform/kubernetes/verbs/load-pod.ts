@@ -1,8 +1,8 @@
 /** Starts the pod that plays users, speaks with it through the API server, and removes it. */
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { OperationError, UserError } from '../../../app/failure.ts';
+import { OperationError, UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
+import { sleep } from '../../../base/sleep.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { objectPath, RESOURCE_TYPES, type KubeObject, type OwnerReference } from '../api/kube-object.ts';
 import { loadJob, loadSecret, type LoadJobInput } from '../objects/load-job.ts';
@@ -99,7 +99,7 @@ async function running(
     const [pod] = (await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector })).items;
     if (pod?.status?.containerStatuses?.[0]?.state?.running !== undefined) return pod;
     if (pod !== undefined) start = startOf(pod, start);
-    await sleep(LOOK_INTERVAL, undefined, { signal: limit }).catch(() => undefined);
+    await sleep(LOOK_INTERVAL, limit);
   }
   signal.throwIfAborted();
   throw new OperationError(`the Job ${name}, which makes the load, does not start: ${start.problem}`);

@@ -1,5 +1,5 @@
 /** JSON merge patches (RFC 7386). Pure. */
-import { isMap } from '../../../app/raw-value.ts';
+import { isMap } from '../../../base/raw-value.ts';
 
 /** The patch that makes `to` of `from`; both are plain data without null. */
 export function mergePatchOf(from: unknown, to: unknown): unknown {

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import { migrationFilesMap, readMigrationFiles, unreferenced } from './migration-files.ts';
 
 const shop = { namespace: 'shop', name: 'shop' };

@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import { placeholderFile } from '../../../migration/placeholders.ts';
 import { readMigrations } from '../../../migration/source.ts';
 import { decodeText } from '../../../migration/text.ts';

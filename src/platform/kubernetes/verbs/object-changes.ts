@@ -1,7 +1,7 @@
 /** What another spec makes of the objects of an application. Pure. */
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import { appFromData } from '../../../app/parse.ts';
-import { isMap } from '../../../app/raw-value.ts';
+import { isMap } from '../../../base/raw-value.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { differences, type Difference } from './differences.ts';

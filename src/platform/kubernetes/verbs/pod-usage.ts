@@ -1,5 +1,5 @@
 /** What the pods of an application use of their nodes, as the metrics server says: averages over the last seconds. */
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../api/kube-object.ts';
 import { quantity } from '../api/quantity.ts';

@@ -1,7 +1,7 @@
 /** Another image, or an earlier spec, as the spec that an App is to have. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { UserError } from '../../../app/failure.ts';
-import { isMap, keysOf, valueAt } from '../../../app/raw-value.ts';
+import { UserError } from '../../../base/errors.ts';
+import { isMap, keysOf, valueAt } from '../../../base/raw-value.ts';
 import type { PastRelease } from '../memory-store.ts';
 
 /** What takes the place of a service's name for the image with the migrations. */

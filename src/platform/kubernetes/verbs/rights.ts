@@ -1,5 +1,5 @@
 /** Whether the user may do what the verbs do (authorization.k8s.io/v1 SelfSubjectAccessReview). */
-import { valueAt } from '../../../app/raw-value.ts';
+import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../api/kube-object.ts';
 

@@ -1,5 +1,5 @@
 /** What a router is told of the services of an application, without their instances. Pure. */
-import { defined } from '../../../app/defined.ts';
+import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
 import type { BackendSpec } from './router-spec.ts';

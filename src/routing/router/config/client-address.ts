@@ -2,7 +2,7 @@
  * What instances are told of where a request comes from. Without `trustedProxies` each proxy is believed, and the caller's
  * address is added to what it says. With them there is one address: that of the last one who is not a trusted proxy.
  */
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import type { RouterSpec } from './router-spec.ts';
 
 /** How many trusted proxies there can be one behind the other; Google's load balancer alone counts as two. */

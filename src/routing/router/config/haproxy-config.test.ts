@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../../../app/failure.ts';
+import { UserError } from '../../../base/errors.ts';
 import { haproxyArguments, haproxyConfig } from './haproxy-config.ts';
 import { freedList } from './router-maps.ts';
 import type { BackendSpec, RouterSpec } from './router-spec.ts';

@@ -1,6 +1,6 @@
 /** Names, addresses and texts as HAProxy's configuration and commands take them. */
-import { hostAndPort } from '../../../app/host-and-port.ts';
-import { UserError } from '../../../app/failure.ts';
+import { hostAndPort } from '../../../base/host-and-port.ts';
+import { UserError } from '../../../base/errors.ts';
 
 /** Host and port as HAProxy writes them; IPv6 addresses in brackets. */
 export function address(host: string, port: number): string {

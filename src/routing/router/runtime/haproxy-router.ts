@@ -3,7 +3,7 @@
  * it finds things as they are to be. Servers added here vanish at a reload unless the configuration
  * file has them too: write the file first.
  */
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 import { pinKey, serverParameters } from '../config/haproxy-backend.ts';
 import { NO_ROUTE_BACKEND } from '../config/haproxy-config.ts';
 import { fullPins } from './full-pins.ts';

@@ -1,5 +1,5 @@
 /** The servers of a running router that stand for instances. */
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 import { NEXT_WORKER } from '../config/haproxy-backend.ts';
 import { observedServers, type ObservedServer } from './runtime-replies.ts';
 import type { RuntimeSocket } from './runtime-socket.ts';

@@ -4,7 +4,7 @@
  */
 import { createConnection } from 'node:net';
 import { addAbortSignal } from 'node:stream';
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 
 /** How long HAProxy may stay silent within one command. */
 const SILENCE_TIMEOUT_MS = 5_000;

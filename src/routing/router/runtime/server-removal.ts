@@ -1,5 +1,5 @@
 /** Takes servers out of a running router, so that no user is left behind and no request is cut that could end. */
-import { setTimeout as delay } from 'node:timers/promises';
+import { sleepOrThrow } from '../../../base/sleep.ts';
 import { clearPins, countPins } from './running-pins.ts';
 import { findServer } from './running-servers.ts';
 import { streamsAt, type ObservedServer } from './runtime-replies.ts';
@@ -98,7 +98,7 @@ export class ServerRemoval {
   async #until(giveUp: AbortSignal, isSo: () => Promise<boolean>): Promise<boolean> {
     while (!(await isSo())) {
       if (giveUp.aborted) return false;
-      await delay(POLL_MS, undefined, this.#signal === undefined ? {} : { signal: this.#signal });
+      await sleepOrThrow(POLL_MS, this.#signal);
     }
     return true;
   }

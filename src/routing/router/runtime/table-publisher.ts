@@ -5,7 +5,7 @@
  *
  * Whatever is between the two swaps of a whole table is told as the older epoch, and done again.
  */
-import { OperationError } from '../../../app/failure.ts';
+import { OperationError } from '../../../base/errors.ts';
 import type { OwnerTable } from '../../owner-table.ts';
 import {
   changesFile,

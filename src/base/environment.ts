@@ -1,5 +1,5 @@
 /** What a container of Holdfast's own is told by its environment. Each call throws a UserError that names the variable. */
-import { UserError } from './failure.ts';
+import { UserError } from './errors.ts';
 import { parseDuration } from './units.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { UserError } from '../app/failure.ts';
+import { UserError } from './errors.ts';
 import { findProgram, requireProgram } from './programs.ts';
 
 test('a program is found in the search path, and in system folders that the path lacks', () => {

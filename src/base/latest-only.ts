@@ -2,7 +2,7 @@
  * Work that is worth doing for the latest thing only, one after the other: what comes while it is being done for an earlier
  * one, or shortly after, waits, and only the last of that has its turn.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from './sleep.ts';
 
 interface Turn<T> {
   readonly latest: T;

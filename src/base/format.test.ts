@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { counted, listed, printable } from './words.ts';
+import { counted, listed, printable } from './format.ts';
 
 test('one of something is not several', () => {
   assert.deepEqual(

@@ -1,7 +1,7 @@
 /** Finding the programs that Holdfast runs, also those in places that an ordinary user's PATH lacks. */
 import { accessSync, constants } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
-import { UserError } from '../app/failure.ts';
+import { UserError } from './errors.ts';
 
 const SYSTEM_FOLDERS = [
   '/usr/local/sbin',

@@ -6,7 +6,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { open, type FileHandle } from 'node:fs/promises';
-import { OperationError } from '../app/failure.ts';
+import { OperationError } from './errors.ts';
 import { requireProgram } from './programs.ts';
 
 export interface LockRequest {
