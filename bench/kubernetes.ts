@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { RESOURCE_TYPES } from '../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../src/kube/kube-object.ts';
 import { conditionOf, type Node, type Pod } from '../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../test/cluster/until.ts';
 import { buildImages } from '../test/kubernetes/support/cluster.ts';

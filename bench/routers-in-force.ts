@@ -3,8 +3,8 @@
  * the API server tells of the published table to the one in which every router says its epoch, while `login` is scaled.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Informer } from '../src/platform/kubernetes/api/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../src/platform/kubernetes/api/kube-object.ts';
+import { Informer } from '../src/kube/informer.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../src/kube/kube-object.ts';
 import { namesOf } from '../src/platform/kubernetes/objects/names.ts';
 import type { Pod, Secret } from '../src/platform/kubernetes/observe/kinds.ts';
 import { routerStates, tokenSecret, type RouterStates } from '../src/platform/kubernetes/router-states.ts';

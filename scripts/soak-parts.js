@@ -2,7 +2,15 @@
 
 /** For each part where its tests are, and for each count its variable's name and what it is here; see the tests themselves. */
 export const PARTS = {
-  app: { 'src/app/': {}, 'src/platform/': {}, 'src/migration/': {} },
+  app: {
+    'src/base/': {},
+    'src/app/': {},
+    'src/kube/': {},
+    'src/platform/': {},
+    'src/client/': {},
+    'src/daemon/': {},
+    'src/migration/': {},
+  },
   controller: {
     'src/controller/': { RUNS: 5_000 },
     'test/simulation/many-faults.': { CONTROLLER_FAULTS: 1_000_000 },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
+import type { KubeClient } from '../kube/kube-client.ts';
 import { ClusterControl } from './cluster-control.ts';
 
 test('a number of instances is waited for until it was heard, and may become another one then', async () => {

@@ -2,8 +2,8 @@
 import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
 import { locateApp } from '../app/load.ts';
-import { checkCluster } from '../platform/kubernetes/verbs/cluster-checks.ts';
-import { clusterDotenvClashes, loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
+import { checkCluster } from '../client/kubernetes/cluster-checks.ts';
+import { clusterDotenvClashes, loadClusterFile } from '../client/kubernetes/cluster-file.ts';
 import { clusterOf } from './cluster-place.ts';
 import { dotenvFinding, type Finding } from './finding.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';

@@ -1,10 +1,10 @@
 /** The life of a controller of a cluster: it keeps a cache warm, waits until it leads, and then looks after every application. */
 import { messageOf } from '../base/errors.ts';
 import { LoadScaling } from '../controller/load-scaling.ts';
-import { KeyedQueue } from '../platform/kubernetes/api/keyed-queue.ts';
-import type { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
-import { alreadyExists, isConflict, isNotFound } from '../platform/kubernetes/api/kube-error.ts';
-import { lead } from '../platform/kubernetes/api/leader-election.ts';
+import { KeyedQueue } from '../kube/keyed-queue.ts';
+import type { KubeClient } from '../kube/kube-client.ts';
+import { alreadyExists, isConflict, isNotFound } from '../kube/kube-error.ts';
+import { lead } from '../kube/leader-election.ts';
 import { roundParts, type PartsSurroundings } from '../platform/kubernetes/application-round.ts';
 import { ClusterCache } from '../platform/kubernetes/cluster-cache.ts';
 import { ClusterSessions } from '../platform/kubernetes/cluster-sessions.ts';

@@ -1,12 +1,12 @@
 /** `logs` and `status` on a cluster: what containers have written. */
 import { UserError } from '../base/errors.ts';
-import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
-import type { Selector } from '../platform/kubernetes/api/list.ts';
+import { RESOURCE_TYPES } from '../kube/kube-object.ts';
+import type { Selector } from '../kube/list.ts';
 import { APP_LABEL } from '../platform/kubernetes/objects/names.ts';
 import type { Pod } from '../platform/kubernetes/observe/kinds.ts';
-import { isAbout, type LogLine, type LogSource } from '../platform/kubernetes/verbs/log-source.ts';
-import { hasController } from '../platform/kubernetes/verbs/cluster-checks.ts';
-import { findLogSources, followPodLogs, lastLogLines } from '../platform/kubernetes/verbs/pod-logs.ts';
+import { isAbout, type LogLine, type LogSource } from '../client/kubernetes/log-source.ts';
+import { hasController } from '../client/kubernetes/cluster-checks.ts';
+import { findLogSources, followPodLogs, lastLogLines } from '../client/kubernetes/pod-logs.ts';
 import { ClusterControl } from './cluster-control.ts';
 import { clusterOf, clusterPlaceOf } from './cluster-place.ts';
 import { warnOfOtherVersions } from './cluster-version.ts';

@@ -4,10 +4,10 @@ import { UserError } from '../base/errors.ts';
 import { loadApp, locateApp } from '../app/load.ts';
 import { valueAt } from '../base/raw-value.ts';
 import { readYaml } from '../app/yaml-text.ts';
-import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
-import { kubeconfigConnection, kubeconfigContext } from '../platform/kubernetes/api/kubeconfig.ts';
-import { appNames, type AppRef } from '../platform/kubernetes/verbs/app-access.ts';
-import { MANAGER } from '../platform/kubernetes/verbs/field-managers.ts';
+import { KubeClient } from '../kube/kube-client.ts';
+import { kubeconfigConnection, kubeconfigContext } from '../kube/kubeconfig.ts';
+import { appNames, type AppRef } from '../client/kubernetes/app-access.ts';
+import { MANAGER } from '../client/kubernetes/field-managers.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 import { version } from '../base/own-build.ts';
 

@@ -2,7 +2,7 @@
 import { defined } from '../base/defined.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../controller/status.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
-import { appCondition, readinessOf, type Readiness } from '../platform/kubernetes/verbs/readiness.ts';
+import { appCondition, readinessOf, type Readiness } from '../platform/kubernetes/observe/readiness.ts';
 import type { ShownStatus } from '../controller/control.ts';
 
 /** What was asked for by hand, and by what it can be seen that the controller knows of it. */

@@ -1,5 +1,5 @@
 /** Compares the controller and the charts of a cluster with this CLI. */
-import { readVersions } from '../platform/kubernetes/verbs/cluster-versions.ts';
+import { readVersions } from '../client/kubernetes/cluster-versions.ts';
 import { clusterMismatch } from '../platform/version-mismatch.ts';
 import type { ClusterPlace } from './cluster-place.ts';
 import { warnOfMismatch } from './running-version.ts';

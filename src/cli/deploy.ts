@@ -1,9 +1,9 @@
 /** `deploy`: brings what the file says to a cluster, and shows how it gets there. */
-import { alreadyExists } from '../platform/kubernetes/api/kube-error.ts';
-import { applyApp, tryApply } from '../platform/kubernetes/verbs/apply-app.ts';
-import { bringFiles, removeOldFiles, tieToApp } from '../platform/kubernetes/verbs/brought-files.ts';
-import { bundleOf } from '../platform/kubernetes/verbs/bundle.ts';
-import { clusterDotenvClashes, loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
+import { alreadyExists } from '../kube/kube-error.ts';
+import { applyApp, tryApply } from '../client/kubernetes/apply-app.ts';
+import { bringFiles, removeOldFiles, tieToApp } from '../client/kubernetes/brought-files.ts';
+import { bundleOf } from '../client/kubernetes/bundle.ts';
+import { clusterDotenvClashes, loadClusterFile } from '../client/kubernetes/cluster-file.ts';
 import { followApp, type FollowOptions } from './cluster-follow.ts';
 import { clusterOf, type Cluster } from './cluster-place.ts';
 import { warnOfOtherVersions } from './cluster-version.ts';

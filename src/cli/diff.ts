@@ -3,13 +3,13 @@
  * it. Exit codes are those of diff(1): 0 no difference, 1 differences, 2 it could not be told.
  */
 import { OperationError, UserError } from '../base/errors.ts';
-import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../kube/kube-object.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
-import { requireAppType } from '../platform/kubernetes/verbs/app-access.ts';
-import { bundleOf } from '../platform/kubernetes/verbs/bundle.ts';
-import { loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
-import { differences, mayShowOfSpec, type Difference } from '../platform/kubernetes/verbs/differences.ts';
-import { objectChanges, type ObjectChange } from '../platform/kubernetes/verbs/object-changes.ts';
+import { requireAppType } from '../client/kubernetes/app-access.ts';
+import { bundleOf } from '../client/kubernetes/bundle.ts';
+import { loadClusterFile } from '../client/kubernetes/cluster-file.ts';
+import { differences, mayShowOfSpec, type Difference } from '../client/kubernetes/differences.ts';
+import { objectChanges, type ObjectChange } from '../client/kubernetes/object-changes.ts';
 import { clusterOf } from './cluster-place.ts';
 import { print, printJson } from './output.ts';
 import { painter, type Paint } from './render-status.ts';

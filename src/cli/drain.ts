@@ -1,6 +1,6 @@
 /** `drain`: holds the end of a pod of a stateful service back until its users have left. */
-import { drainSettings } from '../platform/kubernetes/drain/drain-settings.ts';
-import { serveDrain } from '../platform/kubernetes/drain/drain-server.ts';
+import { drainSettings } from '../platform/kubernetes/objects/drain-settings.ts';
+import { serveDrain } from '../daemon/drain/drain-server.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 /** Runs until a signal ends it. It is told everything by its environment, see docs/kubernetes.md. */

@@ -1,12 +1,12 @@
 /** `release` and `rollback`: another version of an application on a cluster, without its file. */
 import { UserError } from '../base/errors.ts';
-import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../kube/kube-object.ts';
 import { historyOf, type PastRelease } from '../platform/kubernetes/memory-store.ts';
 import { namesOf } from '../platform/kubernetes/objects/names.ts';
 import type { AppObject, ConfigMap } from '../platform/kubernetes/observe/kinds.ts';
-import { changeApp, type AppRef } from '../platform/kubernetes/verbs/app-access.ts';
-import { differences, mayShowOfSpec } from '../platform/kubernetes/verbs/differences.ts';
-import { closedWay, releaseBefore, withImages } from '../platform/kubernetes/verbs/releases.ts';
+import { changeApp, type AppRef } from '../client/kubernetes/app-access.ts';
+import { differences, mayShowOfSpec } from '../client/kubernetes/differences.ts';
+import { closedWay, releaseBefore, withImages } from '../client/kubernetes/releases.ts';
 import { followApp, type FollowOptions } from './cluster-follow.ts';
 import { clusterPlaceOf, type ClusterPlace } from './cluster-place.ts';
 import { print } from './output.ts';

@@ -1,9 +1,9 @@
 /** `render`: what `deploy` would send, or what the controller makes of it, as YAML. Needs no cluster. */
 import { stringify } from 'yaml';
 import { appFromData } from '../app/parse.ts';
-import { appManifest, bundleOf, type Bundle } from '../platform/kubernetes/verbs/bundle.ts';
-import { loadClusterFile } from '../platform/kubernetes/verbs/cluster-file.ts';
-import { renderedObjects } from '../platform/kubernetes/verbs/rendered-objects.ts';
+import { appManifest, bundleOf, type Bundle } from '../client/kubernetes/bundle.ts';
+import { loadClusterFile } from '../client/kubernetes/cluster-file.ts';
+import { renderedObjects } from '../platform/kubernetes/objects/rendered-objects.ts';
 import type { Images } from '../platform/kubernetes/objects/pod-parts.ts';
 import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
 import { printJson } from './output.ts';

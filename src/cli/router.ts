@@ -1,7 +1,7 @@
 /** `router`: one router of an application on a cluster, in a pod of its own. */
-import { kubeWatch } from '../platform/kubernetes/router/kube-watch.ts';
-import { routerSettings } from '../platform/kubernetes/router/router-settings.ts';
-import { runRouter } from '../platform/kubernetes/router/run-router.ts';
+import { kubeWatch } from '../daemon/router/kube-watch.ts';
+import { routerSettings } from '../platform/kubernetes/objects/router-settings.ts';
+import { runRouter } from '../daemon/router/run-router.ts';
 import { print } from './output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 

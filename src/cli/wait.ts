@@ -4,14 +4,14 @@
  */
 import { OperationError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
-import { inClusterConnection } from '../platform/kubernetes/api/connection.ts';
-import { KubeClient } from '../platform/kubernetes/api/kube-client.ts';
-import { isForbidden, KubeUnreachable } from '../platform/kubernetes/api/kube-error.ts';
-import { RESOURCE_TYPES } from '../platform/kubernetes/api/kube-object.ts';
+import { inClusterConnection } from '../kube/connection.ts';
+import { KubeClient } from '../kube/kube-client.ts';
+import { isForbidden, KubeUnreachable } from '../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../kube/kube-object.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
-import { requireAppType, type AppRef } from '../platform/kubernetes/verbs/app-access.ts';
-import { MANAGER } from '../platform/kubernetes/verbs/field-managers.ts';
-import { readinessOf, type Readiness } from '../platform/kubernetes/verbs/readiness.ts';
+import { requireAppType, type AppRef } from '../client/kubernetes/app-access.ts';
+import { MANAGER } from '../client/kubernetes/field-managers.ts';
+import { readinessOf, type Readiness } from '../platform/kubernetes/observe/readiness.ts';
 import { clusterOf, type Cluster } from './cluster-place.ts';
 import { durationOf } from './duration-option.ts';
 import { print, printJson } from './output.ts';

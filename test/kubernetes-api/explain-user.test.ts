@@ -4,7 +4,7 @@ import type { ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
 import { parseApp } from '../../src/app/parse.ts';
 import { ownersData } from '../../src/platform/kubernetes/objects/owners-data.ts';
-import { explainUser } from '../../src/platform/kubernetes/verbs/explain-user.ts';
+import { explainUser } from '../../src/client/kubernetes/explain-user.ts';
 import type { Explanation } from '../../src/routing/explain.ts';
 import { ownerOf } from '../../src/routing/owner-table.ts';
 import { alike } from '../../src/routing/tables/member.ts';

@@ -1,6 +1,6 @@
 /** Leases with versions, as an API server keeps them, for candidates who can be cut off one by one. */
 import type { ServerResponse } from 'node:http';
-import type { Lease } from '../../src/platform/kubernetes/api/lease.ts';
+import type { Lease } from '../../src/kube/lease.ts';
 import { json, refuse, type Asked } from './fake-api.ts';
 
 /** What becomes of a request: answered; lost before it arrived; done, but its answer lost. */

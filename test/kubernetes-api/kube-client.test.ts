@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KubeClient } from '../../src/platform/kubernetes/api/kube-client.ts';
+import { KubeClient } from '../../src/kube/kube-client.ts';
 import {
   alreadyExists,
   isConflict,
@@ -8,8 +8,8 @@ import {
   isGone,
   KubeApiError,
   KubeUnreachable,
-} from '../../src/platform/kubernetes/api/kube-error.ts';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+} from '../../src/kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { configMap, fakeApi, json, listOf, refuse } from './fake-api.ts';
 
 const ref = { namespace: 'shop', name: 'a' };

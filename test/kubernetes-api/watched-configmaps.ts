@@ -1,8 +1,8 @@
 /** A fake API server with ConfigMaps whose every list and watch a test can interfere with. */
 import type { ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
-import { Informer, type InformerPace } from '../../src/platform/kubernetes/api/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { Informer, type InformerPace } from '../../src/kube/informer.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import { fakeApi, json, listOf, type Asked, type FakeApi } from './fake-api.ts';
 
 export type Interference = (asked: Asked, response: ServerResponse) => boolean;

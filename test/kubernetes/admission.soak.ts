@@ -1,7 +1,7 @@
 /** An application where admission changes what is applied, as GKE Autopilot, Kyverno and Istio do: it gets Ready, and is left alone. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import type { Deployment, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { changeOnAdmission } from './support/admission.ts';
 import { auditLog, isWrite } from './support/audit.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { stringify } from 'yaml';
 import { valueAt } from '../../src/base/raw-value.ts';
-import type { KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
+import type { KubeObject } from '../../src/kube/kube-object.ts';
 import type { Status } from '../../src/controller/status.ts';
 import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
 import { ciValues, exampleSpec } from '../charts/ci-values.ts';

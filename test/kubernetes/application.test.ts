@@ -11,7 +11,7 @@ import {
   type InclusionProof,
   type Receipt,
 } from '../../src/ledger/client/index.ts';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { ConfigMap, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { exampleSpec } from '../charts/ci-values.ts';
 import type { SessionLoad } from '../example/session-load.ts';

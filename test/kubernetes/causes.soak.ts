@@ -1,7 +1,7 @@
 /** The App names the real cause of a problem, and only a real termination begins a drain. The cases wait side by side. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { conditionOf, type Deployment, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { isReady } from './support/community.ts';
 import { killController, someLeader } from './support/controllers.ts';

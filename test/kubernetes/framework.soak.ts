@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Status } from '../../src/controller/status.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { version } from '../../src/base/own-build.ts';
 import { until } from '../cluster/until.ts';

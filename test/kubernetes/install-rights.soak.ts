@@ -1,10 +1,10 @@
 /** The rights of the controller and of the routers, compared with what the API server was really asked for. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { kubeconfigConnection } from '../../src/platform/kubernetes/api/kubeconfig.ts';
-import { KubeClient } from '../../src/platform/kubernetes/api/kube-client.ts';
-import { isForbidden } from '../../src/platform/kubernetes/api/kube-error.ts';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { kubeconfigConnection } from '../../src/kube/kubeconfig.ts';
+import { KubeClient } from '../../src/kube/kube-client.ts';
+import { isForbidden } from '../../src/kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { auditLog, type AuditedRequest } from './support/audit.ts';
 import { CONTROLLER_USER } from './support/controllers.ts';
 import { Community, type Change } from './support/community.ts';

@@ -4,7 +4,7 @@ import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES, type KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import { repository } from '../cluster/run-script.ts';
 import { exampleSpec } from '../charts/ci-values.ts';
 import { until } from '../cluster/until.ts';

@@ -1,7 +1,7 @@
 /** Migrations on a cluster: by a Job, exactly once whatever ends its pod, while old instances serve. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AppObject, Job, Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { PaymentLoad } from '../example/payment-load.ts';
 import { logIn, SessionLoad } from '../example/session-load.ts';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { conditionOf, type Node, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { OWNERS_AWAITED } from '../../src/platform/kubernetes/router/table-memory.ts';
+import { OWNERS_AWAITED } from '../../src/daemon/router/table-memory.ts';
 import { logIn, type SessionLoad } from '../example/session-load.ts';
 import { until } from '../cluster/until.ts';
 import { soak } from '../support/soak.ts';

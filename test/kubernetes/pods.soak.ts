@@ -1,7 +1,7 @@
 /** One application on the cluster: its page, and its pods deleted, evicted and killed under load; its passwords. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { openPage } from '../example/browser.ts';
 import { soak, soakGroup } from '../support/soak.ts';

@@ -1,7 +1,7 @@
 /** Every image comes from a registry that wants a login: the file names the Secret with it once, for all pods. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { exampleSpec } from '../charts/ci-values.ts';
 import { buildImages } from './support/cluster.ts';
 import { Community, isReady } from './support/community.ts';

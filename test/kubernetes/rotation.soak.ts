@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { namesOf } from '../../src/platform/kubernetes/objects/names.ts';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { isReady } from './support/community.ts';
 import { assertDrained, startExample, twoOfEach, type Example } from './support/example.ts';

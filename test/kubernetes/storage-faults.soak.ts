@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parseStamp, type DataStamp } from '../../src/database/data-stamp.ts';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AppObject, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { appCondition } from '../../src/platform/kubernetes/verbs/readiness.ts';
+import { appCondition } from '../../src/platform/kubernetes/observe/readiness.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';
 import { ReplicatedApp } from './support/replicated-app.ts';
 

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Status } from '../../src/controller/status.ts';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AppObject, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../cluster/until.ts';
 import { buildImages } from './support/cluster.ts';

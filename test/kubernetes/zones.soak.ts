@@ -1,7 +1,7 @@
 /** Nodes in two zones: whichever of them fails as a whole, the other one has every session. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { RESOURCE_TYPES } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import { until } from '../cluster/until.ts';
 import { NoteLoad } from '../hand-over/note-load.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';

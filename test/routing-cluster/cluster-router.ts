@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { runRouter } from '../../src/platform/kubernetes/router/run-router.ts';
+import { runRouter } from '../../src/daemon/router/run-router.ts';
 import { HaproxyRouter } from '../../src/routing/router/runtime/haproxy-router.ts';
 import { routerState, TOKEN_HEADER, type RouterState } from '../../src/routing/router/router-state.ts';
 import { RuntimeSocket } from '../../src/routing/router/runtime/runtime-socket.ts';

@@ -6,7 +6,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
-import { serveDrain } from '../../src/platform/kubernetes/drain/drain-server.ts';
+import { serveDrain } from '../../src/daemon/drain/drain-server.ts';
 import { TOKEN_HEADER } from '../../src/routing/router/router-state.ts';
 import { eventually, HOST } from '../support/haproxy.ts';
 import { TOKEN, type ClusterRouter } from './cluster-router.ts';

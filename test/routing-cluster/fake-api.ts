@@ -1,11 +1,7 @@
 /** Watches of a Kubernetes API that is a map in this process: tests say what there is. */
-import type { KubeObject } from '../../src/platform/kubernetes/api/kube-object.ts';
-import type { EndpointSlice } from '../../src/platform/kubernetes/router/endpoint-slices.ts';
-import type {
-  WatchChoice,
-  Watched,
-  WatchObjects,
-} from '../../src/platform/kubernetes/router/router-source.ts';
+import type { KubeObject } from '../../src/kube/kube-object.ts';
+import type { EndpointSlice } from '../../src/daemon/router/endpoint-slices.ts';
+import type { WatchChoice, Watched, WatchObjects } from '../../src/daemon/router/router-source.ts';
 import { encodeTable, type OwnerTable } from '../../src/routing/owner-table.ts';
 import type { PublishedStructure } from '../../src/routing/router/published-structure.ts';
 

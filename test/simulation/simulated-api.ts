@@ -4,8 +4,8 @@
  * keep it. Every change is in a history, which caches follow at their own pace.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { KubeApiError } from '../../src/platform/kubernetes/api/kube-error.ts';
-import type { ObjectMeta, ObjectRef } from '../../src/platform/kubernetes/api/kube-object.ts';
+import { KubeApiError } from '../../src/kube/kube-error.ts';
+import type { ObjectMeta, ObjectRef } from '../../src/kube/kube-object.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { applied } from './server-side-apply.ts';
 import { EPOCH } from './virtual-time.ts';

@@ -1,6 +1,6 @@
 /** The verbs of the API client that a controller uses, on a simulated API server. */
-import type { ObjectMeta, ObjectRef, ResourceType } from '../../src/platform/kubernetes/api/kube-object.ts';
-import type { Selector } from '../../src/platform/kubernetes/api/list.ts';
+import type { ObjectMeta, ObjectRef, ResourceType } from '../../src/kube/kube-object.ts';
+import type { Selector } from '../../src/kube/list.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import type { Precondition, SimulatedApi } from './simulated-api.ts';
 

@@ -2,7 +2,7 @@
 import { defined } from '../../base/defined.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { MachineUse } from '../../capacity/limit/machine-use.ts';
-import { fullestNode, type NodeUsage } from '../../platform/kubernetes/verbs/pod-usage.ts';
+import { fullestNode, type NodeUsage } from '../../client/kubernetes/pod-usage.ts';
 import type { Doing, Measure } from './capacity-load.ts';
 import { clusterDatabaseUse } from './cluster-database-use.ts';
 import { withClusterLoad } from '../load/cluster-load.ts';

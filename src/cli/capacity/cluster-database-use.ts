@@ -1,9 +1,9 @@
 /** What the database of an application on a cluster does. Only its agent may see the connections of others, so that is asked. */
 import type { DatabaseUse } from '../../database/activity/database-use.ts';
 import { LONGEST_WATCH, PROOF_HEADER } from '../../database/activity/watch-request.ts';
-import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
-import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
+import { readApp } from '../../client/kubernetes/app-access.ts';
 import { statusOfApp } from '../cluster-status.ts';
 import type { ClusterLoad, ClusterUsers } from '../load/cluster-load.ts';
 

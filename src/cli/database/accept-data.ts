@@ -70,7 +70,7 @@ async function writeRecord(
   if (options.context === undefined)
     return writeJson((await placeOf(options, context)).state.databaseRecord, record);
   const { client, ref } = await (await import('../cluster-place.ts')).clusterPlaceOf(options, context);
-  const { acceptOnCluster } = await import('../../platform/kubernetes/verbs/accept-on-cluster.ts');
+  const { acceptOnCluster } = await import('../../client/kubernetes/accept-on-cluster.ts');
   await acceptOnCluster(client, ref, { record, pod: id });
 }
 

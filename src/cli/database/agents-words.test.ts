@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
 import { withAgentsWords } from './agents-words.ts';
 import { progressOf } from './member-words.ts';
 

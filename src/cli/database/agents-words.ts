@@ -8,8 +8,8 @@ import type { Status } from '../../controller/status.ts';
 import type { AgentState } from '../../database/agent/agent-state.ts';
 import type { MemberState } from '../../database/replication/member-parts.ts';
 import { volumeWarnings } from '../../database/storage/volume-warning.ts';
-import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
-import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 
 /** How long an agent may take; ms. */

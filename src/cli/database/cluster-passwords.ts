@@ -13,11 +13,11 @@ import {
   type FileChanges,
 } from '../../database/agent/password-change.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
-import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { databaseServers, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { MIGRATOR_KEY } from '../../platform/kubernetes/objects/service-environment.ts';
 import type { Deployment, Secret } from '../../platform/kubernetes/observe/kinds.ts';
-import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
+import { readApp } from '../../client/kubernetes/app-access.ts';
 import { clusterPlaceOf, type ClusterPlace } from '../cluster-place.ts';
 import { untilFollowed, type ChangingPasswords } from './changing-passwords.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../app/parse.ts';
-import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { badRelease, fateOf, missingImage, takeBadReleaseBack } from './bad-release.ts';
 import type { Drilled } from './drill-harm.ts';

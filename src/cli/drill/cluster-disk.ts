@@ -1,11 +1,11 @@
 /** A member's disk on a cluster. The StatefulSet makes a new claim and a new pod in place of those that are deleted. */
 import { OperationError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
-import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
-import { RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { databaseServers } from '../../platform/kubernetes/objects/names.ts';
 import { holds, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
-import { killContainer } from '../../platform/kubernetes/verbs/kill-container.ts';
+import { killContainer } from '../../client/kubernetes/kill-container.ts';
 import type { MemberDisk } from './lose-disk.ts';
 
 interface Target {

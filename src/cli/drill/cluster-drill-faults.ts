@@ -3,15 +3,11 @@ import type { App } from '../../app/model.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { InstanceStatus } from '../../controller/status.ts';
 import type { DrillName } from '../../drill/drills.ts';
-import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../platform/kubernetes/api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 import { selectorOf } from '../../platform/kubernetes/objects/names.ts';
-import { drainedNode, evictFrom, setSchedulable } from '../../platform/kubernetes/verbs/drain-node.ts';
-import {
-  killContainer,
-  killLeader,
-  type KilledContainer,
-} from '../../platform/kubernetes/verbs/kill-container.ts';
+import { drainedNode, evictFrom, setSchedulable } from '../../client/kubernetes/drain-node.ts';
+import { killContainer, killLeader, type KilledContainer } from '../../client/kubernetes/kill-container.ts';
 import type { ClusterLoad } from '../load/cluster-load.ts';
 import { badRelease } from './bad-release.ts';
 import { clusterDisk } from './cluster-disk.ts';

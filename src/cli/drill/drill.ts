@@ -92,7 +92,7 @@ async function takeBack(release: string, options: DrillOptions, context: VerbCon
 
 async function releaseNode(node: string, options: DrillOptions, context: VerbContext): Promise<number> {
   const { clusterOf } = await import('../cluster-place.ts');
-  const { setSchedulable } = await import('../../platform/kubernetes/verbs/drain-node.ts');
+  const { setSchedulable } = await import('../../client/kubernetes/drain-node.ts');
   await setSchedulable((await clusterOf(options, context)).client, node, true);
   return 0;
 }

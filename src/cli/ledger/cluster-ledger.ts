@@ -3,13 +3,13 @@ import { UserError } from '../../base/errors.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { Ledger } from '../../ledger/client/ledger.ts';
 import { TOKEN_HEADER } from '../../ledger/service/forward.ts';
-import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
-import { parseObject } from '../../platform/kubernetes/api/kube-error.ts';
-import { objectPath, RESOURCE_TYPES } from '../../platform/kubernetes/api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { parseObject } from '../../kube/kube-error.ts';
+import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { clusterCheckpoints } from '../../platform/kubernetes/ledger-checkpoints.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { Secret } from '../../platform/kubernetes/observe/kinds.ts';
-import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
+import { readApp } from '../../client/kubernetes/app-access.ts';
 import { clusterPlaceOf } from '../cluster-place.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 

@@ -7,10 +7,10 @@ import { CALL_TOKEN } from '../../load/remote/calls-api.ts';
 import type { Play, PlayCalls } from '../../load/remote/play-calls.ts';
 import { remoteCalls, type Ask } from '../../load/remote/remote-calls.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
-import type { KubeClient } from '../../platform/kubernetes/api/kube-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
 import { namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
-import { startLoadPod, type LoadPod } from '../../platform/kubernetes/verbs/load-pod.ts';
+import { startLoadPod, type LoadPod } from '../../client/kubernetes/load-pod.ts';
 import { print } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
 

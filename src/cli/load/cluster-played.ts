@@ -3,7 +3,7 @@ import { locateApp } from '../../app/load.ts';
 import { appFromData } from '../../app/parse.ts';
 import { defaultScenario } from '../../load/scenario/default-scenario.ts';
 import { findScenario } from '../../load/scenario/find-scenario.ts';
-import { readApp } from '../../platform/kubernetes/verbs/app-access.ts';
+import { readApp } from '../../client/kubernetes/app-access.ts';
 import type { ClusterUsers } from './cluster-load.ts';
 import { clusterPlaceOf } from '../cluster-place.ts';
 import { withCount, type ScenarioOptions } from './played-application.ts';

@@ -2,8 +2,8 @@
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
-import type { KubeClient } from './api/kube-client.ts';
-import { RESOURCE_TYPES } from './api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ClusterPlatform } from './cluster-platform.ts';
 import type { ClusterSessions } from './cluster-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';

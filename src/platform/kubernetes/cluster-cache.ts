@@ -2,9 +2,9 @@
  * What the controller sees of a cluster: a copy of every object that belongs to an application, kept up
  * to date by watches. Looking at it costs no request.
  */
-import type { KubeClient } from './api/kube-client.ts';
-import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from './api/kube-object.ts';
-import { Informer } from './api/informer.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../kube/kube-object.ts';
+import { Informer } from '../../kube/informer.ts';
 import { ClusterView, OWNED_KINDS, type Kind } from './cluster-view.ts';
 import { APP_LABEL } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';

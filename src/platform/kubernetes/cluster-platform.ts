@@ -14,9 +14,9 @@ import { instanceCount } from '../../scaling/instance-count.ts';
 import type { Observation } from '../observation.ts';
 import { StepRefused } from '../platform.ts';
 import type { ClusterStep } from '../step.ts';
-import type { KubeClient } from './api/kube-client.ts';
-import { isNamespaceEnding, KubeApiError } from './api/kube-error.ts';
-import { RESOURCE_TYPES } from './api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { isNamespaceEnding, KubeApiError } from '../../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import type { AppSessions } from './app-sessions.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ConfirmedRouters } from './confirmed-routers.ts';
@@ -38,7 +38,7 @@ import { lacksZones } from './observe/placement.ts';
 import type { RoundCache } from './round-cache.ts';
 import type { AskRouters } from './router-states.ts';
 import type { UnreadyProbes } from './unready-probes.ts';
-import { appCondition } from './verbs/readiness.ts';
+import { appCondition } from './observe/readiness.ts';
 import type { LoadLooks } from '../../scaling/load-looks.ts';
 
 export interface ClusterPlatformInput {

@@ -2,7 +2,7 @@
  * The objects of a cluster at one moment. A round decides and writes by one and the same view: a write
  * whose precondition came from a later look would pass, although what it was decided on has changed.
  */
-import { keyOf, type KubeObject, type ObjectRef, type RESOURCE_TYPES } from './api/kube-object.ts';
+import { keyOf, type KubeObject, type ObjectRef, type RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL } from './objects/names.ts';
 
 /** Kinds of objects that an application consists of; those that it may delete by itself come first. */

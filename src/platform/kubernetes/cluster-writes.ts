@@ -5,8 +5,8 @@
 import { defined } from '../../base/defined.ts';
 import { isCopied } from '../../routing/hand-over/copied-table.ts';
 import type { ClusterStep, PublishTableStep, SessionStep } from '../step.ts';
-import type { KubeClient } from './api/kube-client.ts';
-import { RESOURCE_TYPES, typeOf, versionOf, type KubeObject } from './api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES, typeOf, versionOf, type KubeObject } from '../../kube/kube-object.ts';
 import type { AppSessions, WrittenTable } from './app-sessions.ts';
 import { OWNED_KINDS, type ClusterView } from './cluster-view.ts';
 import { DatabaseWrites } from './database-writes.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KubeClient } from './api/kube-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { DatabaseWrites } from './database-writes.ts';
 import type { Manifest } from './objects/manifest.ts';

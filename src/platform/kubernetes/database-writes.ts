@@ -1,7 +1,7 @@
 /** What is written to a cluster for the database of an application beside its objects. */
 import { valueAt } from '../../base/raw-value.ts';
-import type { KubeClient } from './api/kube-client.ts';
-import { RESOURCE_TYPES, versionOf, type KubeObject } from './api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../kube/kube-object.ts';
 import type { AppRef, ClusterView } from './cluster-view.ts';
 import { ConfigMapLease } from './database/config-map-lease.ts';
 import { ownerOf, type Manifest } from './objects/manifest.ts';

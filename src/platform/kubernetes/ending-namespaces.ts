@@ -2,7 +2,7 @@
  * While a namespace is being removed its objects vanish one after the other, and none can be made again:
  * what is told of them is passed over, so that nobody tries with every one of them.
  */
-import { isNamespaceEnding } from './api/kube-error.ts';
+import { isNamespaceEnding } from '../../kube/kube-error.ts';
 
 /** How soon it is looked again; ms. */
 const REST = 10_000;

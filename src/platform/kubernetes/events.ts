@@ -1,6 +1,6 @@
 /** Kubernetes Events about an App: what `kubectl describe` shows, and nothing depends on. */
 import { randomBytes } from 'node:crypto';
-import type { KubeClient } from './api/kube-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
 import type { Manifest } from './objects/manifest.ts';
 import type { AppObject } from './observe/kinds.ts';
 

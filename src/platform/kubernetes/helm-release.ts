@@ -3,8 +3,8 @@
  * stays. The chart therefore says all of it in an annotation, which differs with each release; the controller takes it over once.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { KubeClient } from './api/kube-client.ts';
-import { RESOURCE_TYPES } from './api/kube-object.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { digest } from './objects/manifest.ts';
 import { ANNOTATIONS } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';

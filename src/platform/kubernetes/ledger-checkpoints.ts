@@ -1,10 +1,10 @@
 /** Keeps the checkpoints of a ledger in its ConfigMap, with a key for each log. */
 import type { CheckpointChange, CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { MOST_LOGS_ON_A_CLUSTER } from '../../ledger/limits.ts';
-import { inClusterConnection, type Environment } from './api/connection.ts';
-import { KubeClient } from './api/kube-client.ts';
-import { isConflict } from './api/kube-error.ts';
-import { RESOURCE_TYPES } from './api/kube-object.ts';
+import { inClusterConnection, type Environment } from '../../kube/connection.ts';
+import { KubeClient } from '../../kube/kube-client.ts';
+import { isConflict } from '../../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ANNOTATIONS } from './objects/names.ts';
 import type { ConfigMap } from './observe/kinds.ts';
 

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
 import type { Settings } from '../platform.ts';
-import type { KubeClient } from './api/kube-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
 import { MemoryStore, historyOf, restartsOf, scaleOf } from './memory-store.ts';
 import type { AppObject, ConfigMap } from './observe/kinds.ts';
 import { rememberedText } from './remembered-data.ts';

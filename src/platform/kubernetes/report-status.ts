@@ -1,5 +1,5 @@
 /** Writes an App's status, if it differs from the one that is there. */
-import type { KubeClient } from './api/kube-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
 import { defined } from '../../base/defined.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { version } from '../../base/own-build.ts';

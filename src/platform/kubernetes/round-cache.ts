@@ -7,7 +7,7 @@ import { appFromData } from '../../app/parse.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import { decodeStoredText } from '../../routing/router/published-structure.ts';
 import { parseHistoryText, type TableChange } from '../../routing/table-history.ts';
-import type { KubeObject } from './api/kube-object.ts';
+import type { KubeObject } from '../../kube/kube-object.ts';
 import { KeptRendering } from './kept-rendering.ts';
 import {
   foundation,

@@ -8,8 +8,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
 import { errorNumber } from '../../../src/database/server-error.ts';
-import type { KubeClient } from '../../../src/platform/kubernetes/api/kube-client.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import type { KubeClient } from '../../../src/kube/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 
 /** `refused`: it was certainly not written. */
 type Told = 'acknowledged' | 'refused' | 'unknown';

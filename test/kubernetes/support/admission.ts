@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import type { KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import type { KubeObject } from '../../../src/kube/kube-object.ts';
 import { makeCertificate } from '../../support/certificates.ts';
 import type { TestCluster } from './cluster.ts';
 

@@ -8,13 +8,9 @@ import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import type { App } from '../../../src/app/model.ts';
 import { appFromData } from '../../../src/app/parse.ts';
-import type { KubeClient } from '../../../src/platform/kubernetes/api/kube-client.ts';
-import { isNotFound } from '../../../src/platform/kubernetes/api/kube-error.ts';
-import {
-  RESOURCE_TYPES,
-  type KubeObject,
-  type ResourceType,
-} from '../../../src/platform/kubernetes/api/kube-object.ts';
+import type { KubeClient } from '../../../src/kube/kube-client.ts';
+import { isNotFound } from '../../../src/kube/kube-error.ts';
+import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../../src/kube/kube-object.ts';
 import {
   conditionOf,
   type AppObject,

@@ -1,10 +1,6 @@
 /** The controllers of the installation: who leads, and faults of theirs. Their processes are this machine's too. */
 import { readFile } from 'node:fs/promises';
-import {
-  objectPath,
-  RESOURCE_TYPES,
-  type KubeObject,
-} from '../../../src/platform/kubernetes/api/kube-object.ts';
+import { objectPath, RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import type { Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { until } from '../../cluster/until.ts';
 import { CONTROLLER_NAMESPACE, type Holdfast } from './holdfast.ts';

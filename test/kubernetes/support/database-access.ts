@@ -1,6 +1,6 @@
 /** What is in the database of an App of the example, asked at its pod directly. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { RESOURCE_TYPES } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
 import type { Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import type { Community } from './community.ts';
 

@@ -1,8 +1,8 @@
 /** The test cluster without Holdfast: only the definition of App, and a namespace with the strictest rules for pods. */
 import assert from 'node:assert/strict';
-import { kubeconfigConnection } from '../../../src/platform/kubernetes/api/kubeconfig.ts';
-import { KubeClient } from '../../../src/platform/kubernetes/api/kube-client.ts';
-import { objectPath, typeOf, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import { kubeconfigConnection } from '../../../src/kube/kubeconfig.ts';
+import { KubeClient } from '../../../src/kube/kube-client.ts';
+import { objectPath, typeOf, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { appCustomResourceDefinition } from '../../../src/platform/kubernetes/crd/app-definition.ts';
 import { buildImages, startCluster } from './cluster.ts';
 

@@ -2,10 +2,10 @@
 import type { App } from '../../../src/app/model.ts';
 import { appFromData } from '../../../src/app/parse.ts';
 import type { ServiceStatus } from '../../../src/controller/status.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import type { AppObject, Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { namesOf, SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
-import { followPodLogs } from '../../../src/platform/kubernetes/verbs/pod-logs.ts';
+import { followPodLogs } from '../../../src/client/kubernetes/pod-logs.ts';
 import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/wishes.ts';
 import { isCopied } from '../../../src/routing/hand-over/copied-table.ts';
 import { decodeStoredText, TABLE_KEY } from '../../../src/routing/router/published-structure.ts';

@@ -1,6 +1,6 @@
 /** Every change of an application's pods and Jobs, in the order in which the API server tells of them. */
-import { Informer } from '../../../src/platform/kubernetes/api/informer.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import { Informer } from '../../../src/kube/informer.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { conditionOf, type Job, type Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
 import type { Community } from './community.ts';

@@ -3,7 +3,7 @@
  * as its out-of-memory killer does. They are found by the pod's UID in the names of their cgroups.
  */
 import { readdir, readFile } from 'node:fs/promises';
-import type { KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import type { KubeObject } from '../../../src/kube/kube-object.ts';
 
 const PAUSE = /(^|\/)pause$/;
 

@@ -2,7 +2,7 @@
 import { valueAt } from '../../../src/base/raw-value.ts';
 import { parseConnectionUrl } from '../../../src/database/connection-url.ts';
 import type { Lease } from '../../../src/database/replication/lease.ts';
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { leaseIn } from '../../../src/platform/kubernetes/database/config-map-lease.ts';
 import { namesOf } from '../../../src/platform/kubernetes/objects/names.ts';
 import {

@@ -1,6 +1,6 @@
 /** What an application comes to on the cluster, in a form that can be compared: with later, and with another namespace. */
-import { RESOURCE_TYPES, type KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
-import { Informer } from '../../../src/platform/kubernetes/api/informer.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
+import { Informer } from '../../../src/kube/informer.ts';
 import { OWNED_KINDS } from '../../../src/platform/kubernetes/cluster-view.ts';
 import type { Secret } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import type { Community } from './community.ts';

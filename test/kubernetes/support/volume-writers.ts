@@ -4,7 +4,7 @@
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { KubeObject } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import type { KubeObject } from '../../../src/kube/kube-object.ts';
 import { processesOf } from './pod-processes.ts';
 
 const SAMPLE_MS = 100;

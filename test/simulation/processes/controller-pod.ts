@@ -1,6 +1,6 @@
 /** A pod whose process is the real controller, with its watches, its lease and its queue. It is started again when it has ended. */
 import { controlCluster, type ControllerParts } from '../../../src/cli/cluster-leadership.ts';
-import type { KubeClient } from '../../../src/platform/kubernetes/api/kube-client.ts';
+import type { KubeClient } from '../../../src/kube/kube-client.ts';
 import type { Random } from '../../support/random.ts';
 import { verbsOf, type Carrier } from '../simulated-client.ts';
 import { IMAGES } from '../simulated-controller.ts';

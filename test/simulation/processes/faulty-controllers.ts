@@ -1,7 +1,7 @@
 /** Controllers that are broken in one way each. Each function breaks them for as long as its thread runs. */
-import { KeyedQueue } from '../../../src/platform/kubernetes/api/keyed-queue.ts';
-import { ObjectStore } from '../../../src/platform/kubernetes/api/object-store.ts';
-import { Term } from '../../../src/platform/kubernetes/api/term.ts';
+import { KeyedQueue } from '../../../src/kube/keyed-queue.ts';
+import { ObjectStore } from '../../../src/kube/object-store.ts';
+import { Term } from '../../../src/kube/term.ts';
 
 export interface Faulty {
   readonly makeFaulty: () => void;

@@ -1,6 +1,6 @@
 /** The network between one controller and the API server. */
-import { REQUEST_TIMEOUT } from '../../../src/platform/kubernetes/api/exchange.ts';
-import { KubeUnreachable } from '../../../src/platform/kubernetes/api/kube-error.ts';
+import { REQUEST_TIMEOUT } from '../../../src/kube/exchange.ts';
+import { KubeUnreachable } from '../../../src/kube/kube-error.ts';
 import type { Random } from '../../support/random.ts';
 import type { SimulatedProcess, VirtualTime } from '../virtual-time.ts';
 

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { Lease } from '../../../src/platform/kubernetes/api/lease.ts';
+import type { Lease } from '../../../src/kube/lease.ts';
 import { CONTROLLER_LEASE } from '../../../src/platform/kubernetes/objects/names.ts';
 import { randomFrom, type Random } from '../../support/random.ts';
 import { LOSSES, release } from '../disturbance.ts';

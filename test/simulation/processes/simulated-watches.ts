@@ -1,6 +1,6 @@
 /** Watches of a simulated API server: changes in their order, a bookmark now and then, and no versions that are too old. */
-import { KubeApiError } from '../../../src/platform/kubernetes/api/kube-error.ts';
-import { RESOURCE_TYPES } from '../../../src/platform/kubernetes/api/kube-object.ts';
+import { KubeApiError } from '../../../src/kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
 import type { Change, SimulatedApi } from '../simulated-api.ts';
 import { isSelected } from '../simulated-client.ts';
 import type { SimulatedProcess, VirtualTime } from '../virtual-time.ts';

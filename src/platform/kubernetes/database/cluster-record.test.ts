@@ -6,7 +6,7 @@ import { valueAt } from '../../../base/raw-value.ts';
 import type { DataStamp } from '../../../database/data-stamp.ts';
 import { NO_LEASE } from '../../../database/replication/lease.ts';
 import { acceptance, EXISTED } from '../../../database/server/data-record.ts';
-import type { KubeObject } from '../api/kube-object.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import { ClusterView, type Kind } from '../cluster-view.ts';
 import { labelsOf } from '../objects/names.ts';
 import type { AppObject } from '../observe/kinds.ts';

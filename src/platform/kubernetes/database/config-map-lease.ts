@@ -8,9 +8,9 @@ import { OperationError } from '../../../base/errors.ts';
 import { sleepOrThrow } from '../../../base/sleep.ts';
 import { NO_LEASE, parseLease, type Lease, type LeaseChange } from '../../../database/replication/lease.ts';
 import type { LeaseStore } from '../../../database/replication/lease-store.ts';
-import type { KubeClient } from '../api/kube-client.ts';
-import { isConflict, KubeUnreachable } from '../api/kube-error.ts';
-import { keyOf, RESOURCE_TYPES } from '../api/kube-object.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import { isConflict, KubeUnreachable } from '../../../kube/kube-error.ts';
+import { keyOf, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 
 /** Its keys. `writer` tells one write from another of the same content. */

@@ -1,9 +1,9 @@
 /** The lease of a database as a pod of it has it, by the service account of the pod. */
 import { messageOf } from '../../../base/errors.ts';
-import { inClusterConnection, type Environment } from '../api/connection.ts';
-import { Informer } from '../api/informer.ts';
-import { KubeClient } from '../api/kube-client.ts';
-import { RESOURCE_TYPES } from '../api/kube-object.ts';
+import { inClusterConnection, type Environment } from '../../../kube/connection.ts';
+import { Informer } from '../../../kube/informer.ts';
+import { KubeClient } from '../../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 import { ConfigMapLease } from './config-map-lease.ts';
 

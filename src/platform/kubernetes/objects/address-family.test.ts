@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
-import { routerSettings } from '../router/router-settings.ts';
+import { routerSettings } from './router-settings.ts';
 
 interface Container {
   readonly name: string;

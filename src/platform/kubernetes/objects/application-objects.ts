@@ -3,7 +3,7 @@ import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { shortDigest } from '../../../base/digest.ts';
 import type { Lease } from '../../../database/replication/lease.ts';
-import type { OwnerReference } from '../api/kube-object.ts';
+import type { OwnerReference } from '../../../kube/kube-object.ts';
 import type { Secret } from '../observe/kinds.ts';
 import type { MigrationFiles } from './added-parts.ts';
 import { databaseObjects } from './database-objects.ts';

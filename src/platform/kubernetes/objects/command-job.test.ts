@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { FULL, IMAGES, podTemplates } from '../../../../test/simulation/rendered.ts';
 import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
-import { renderedObjects } from '../verbs/rendered-objects.ts';
+import { renderedObjects } from './rendered-objects.ts';
 import { commandSetOf, migrationCommand } from './command-job.ts';
 
 const COMMAND = 'python manage.py migrate';

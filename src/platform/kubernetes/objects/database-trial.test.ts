@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { valueAt } from '../../../base/raw-value.ts';
-import type { KubeObject } from '../api/kube-object.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import { databaseTrial } from './database-trial.ts';
 
 function set(image: string, cpu: string, memory: string): KubeObject {

@@ -3,8 +3,8 @@
  * what the new server takes more than the old one, on the same node. A server that runs is not ended for one that can't start. Pure.
  */
 import { valueAt } from '../../../base/raw-value.ts';
-import type { KubeObject } from '../api/kube-object.ts';
-import { quantity } from '../api/quantity.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
+import { quantity } from '../../../kube/quantity.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf, selectorOf } from './names.ts';
 import { binarySize, HOLDFAST_USER, milliCores, OWN_SECURITY, POD_SECURITY } from './pod-parts.ts';

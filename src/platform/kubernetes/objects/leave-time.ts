@@ -1,7 +1,7 @@
 /** How long the users of a leaving instance may stay on a cluster. Pure. */
 import type { Service } from '../../../app/model.ts';
 import { END_MARGIN } from '../../../scaling/end-margin.ts';
-import { RELEASED_WITHIN } from '../drain/drain-settings.ts';
+import { RELEASED_WITHIN } from './drain-settings.ts';
 
 /** Autoscalers of nodes wait so long for a pod, unless told otherwise, and then end it by force; ms. */
 const AUTOSCALERS_WAIT = 600_000;

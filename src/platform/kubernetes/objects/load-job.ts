@@ -1,6 +1,6 @@
 /** The Job in whose pod users are played, for `capacity` and `drill`, and the Secret with what it has to know. Pure. */
 import type { App } from '../../../app/model.ts';
-import type { OwnerReference } from '../api/kube-object.ts';
+import type { OwnerReference } from '../../../kube/kube-object.ts';
 import { manifest, type About, type Manifest } from './manifest.ts';
 import { APP_LABEL, labelsOf, PORTS } from './names.ts';
 import { OWN_SECURITY, ownResources, POD_SECURITY, pullSecrets } from './pod-parts.ts';

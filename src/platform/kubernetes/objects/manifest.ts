@@ -1,6 +1,6 @@
 /** Objects as they are sent to the API server, and digests of what they are made from. Pure. */
 import { hash } from 'node:crypto';
-import type { KubeObject, OwnerReference } from '../api/kube-object.ts';
+import type { KubeObject, OwnerReference } from '../../../kube/kube-object.ts';
 
 /** An object with whatever its kind has beside the metadata. */
 export type Manifest = KubeObject & Readonly<Record<string, unknown>>;

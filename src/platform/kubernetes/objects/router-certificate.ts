@@ -8,7 +8,7 @@ import {
   readCertificate,
   type Certificate,
 } from '../../../routing/router/certificate.ts';
-import type { KubeObject } from '../api/kube-object.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 
 export interface TlsSecret extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;

@@ -16,7 +16,7 @@ import {
 } from '../../../database/accounts.ts';
 import { connectionUrl } from '../../../database/connection-url.ts';
 import { GROUP_CERTIFICATE } from '../../../database/galera/group-certificate.ts';
-import type { OwnerReference } from '../api/kube-object.ts';
+import type { OwnerReference } from '../../../kube/kube-object.ts';
 import type { Secret } from '../observe/kinds.ts';
 import { accountsSecret } from './database-objects.ts';
 import { manifest, type WantedObject } from './manifest.ts';

@@ -2,7 +2,7 @@
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { END_MARGIN } from '../../../scaling/end-margin.ts';
-import { RELEASED_WITHIN } from '../drain/drain-settings.ts';
+import { RELEASED_WITHIN } from './drain-settings.ts';
 import { addedToService, SESSION_TOKEN_MOUNT, type AddedParts } from './added-parts.ts';
 import { leaveTime } from './leave-time.ts';
 import { digest, manifest, type About, type Manifest, type WantedObject } from './manifest.ts';

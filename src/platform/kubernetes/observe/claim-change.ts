@@ -4,9 +4,9 @@
  * is told instead of being tried. Pure.
  */
 import type { Database } from '../../../app/model.ts';
-import type { KubeObject } from '../api/kube-object.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import { binarySize } from '../objects/pod-parts.ts';
-import { quantity } from '../api/quantity.ts';
+import { quantity } from '../../../kube/quantity.ts';
 import type { PersistentVolumeClaim } from './kinds.ts';
 
 export interface ClaimChange {

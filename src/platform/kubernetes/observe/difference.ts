@@ -2,8 +2,8 @@
  * Where an object differs from what it should be. Only what is wanted is compared: the API server adds
  * defaults, and others may own keys of their own. Pure.
  */
-import type { FieldTree } from '../api/managed-fields.ts';
-import { quantity } from '../api/quantity.ts';
+import type { FieldTree } from '../../../kube/managed-fields.ts';
+import { quantity } from '../../../kube/quantity.ts';
 
 /**
  * Path of the first difference, such as `spec.replicas`; undefined when everything wanted is there.

@@ -1,7 +1,7 @@
 /** An object that was applied, and what became of it: by admission on its way into the cluster, or by hand later. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FieldTree } from '../api/managed-fields.ts';
+import type { FieldTree } from '../../../kube/managed-fields.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import { driftOf } from './drift.ts';
 

@@ -2,8 +2,8 @@
  * Whether an object has to be applied again. What admission makes of an object on its way into the cluster (requests that are
  * raised, an image from a mirror, a policy's defaults) is how this cluster wants it, and no drift. Pure.
  */
-import { appliedFields } from '../api/managed-fields.ts';
-import type { KubeObject } from '../api/kube-object.ts';
+import { appliedFields } from '../../../kube/managed-fields.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import type { Manifest } from '../objects/manifest.ts';
 import { ANNOTATIONS } from '../objects/names.ts';
 import { differenceOf } from './difference.ts';

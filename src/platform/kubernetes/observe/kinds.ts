@@ -1,5 +1,5 @@
 /** What is read of the objects that the API server keeps. */
-import type { KubeObject } from '../api/kube-object.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import { ZONE_LABEL } from '../objects/names.ts';
 
 export interface Condition {

@@ -1,6 +1,6 @@
 /** What an application should consist of, compared with what there is; and what nobody wants any more. Pure. */
 import type { ObjectObservation } from '../../observation.ts';
-import type { KubeObject } from '../api/kube-object.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import { OWNED_KINDS, type AppRef, type ClusterView } from '../cluster-view.ts';
 import { TRIAL } from '../objects/database-trial.ts';
 import { ANNOTATIONS, databaseServers, namesOf } from '../objects/names.ts';

@@ -5,7 +5,7 @@ import type { App } from '../../../app/model.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
 import type { DatabaseTrial } from '../../observation.ts';
-import type { KubeObject } from '../api/kube-object.ts';
+import type { KubeObject } from '../../../kube/kube-object.ts';
 import type { About, Manifest } from '../objects/manifest.ts';
 import { tableCheckJob } from '../objects/table-check-job.ts';
 import { holds, type Job, type Pod } from './kinds.ts';

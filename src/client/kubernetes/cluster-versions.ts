@@ -1,0 +1,62 @@
+/** Which versions of Holdfast a cluster has, as far as the user may see them. */
+import { defined } from '../../base/defined.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { version } from '../../base/own-build.ts';
+import { UNREPORTED, type ClusterVersions } from '../../platform/version-mismatch.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { isForbidden, isNotFound } from '../../kube/kube-error.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
+import type { AppRef } from './app-access.ts';
+
+const CONTROLLER = {
+  labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller',
+};
+const SEMVER = String.raw`\d+\.\d+\.\d+(?:-[\w.-]+)?`;
+
+/** @param ref the App; it need not exist */
+export async function readVersions(client: KubeClient, ref: AppRef | undefined): Promise<ClusterVersions> {
+  const [app, deployments] = await Promise.all([
+    ref && client.get<KubeObject>(RESOURCE_TYPES.App, ref).catch(unseen),
+    client.list<KubeObject>(RESOURCE_TYPES.Deployment, CONTROLLER).catch(unseen),
+  ]);
+  // Several controllers each have a namespace, and the App does not say which is its own.
+  return versionsOf(version(), app, deployments?.items.length === 1 ? deployments.items[0] : undefined);
+}
+
+function unseen(error: unknown): undefined {
+  if (isForbidden(error) || isNotFound(error)) return undefined;
+  throw error;
+}
+
+/** Pure. @param deployment the controller's */
+export function versionsOf(
+  cli: string,
+  app: KubeObject | undefined,
+  deployment: KubeObject | undefined,
+): ClusterVersions {
+  const controller = controllerOf(app, deployment);
+  return {
+    cli,
+    ...defined({ controller, chart: chartOf('holdfast', deployment), appChart: chartOf('app', app) }),
+  };
+}
+
+/** What the controller says of itself counts. An older definition of App drops that, and then the image's tag has to do. */
+function controllerOf(app: KubeObject | undefined, deployment: KubeObject | undefined): string | undefined {
+  const reported = valueAt(app, 'status', 'controllerVersion');
+  if (typeof reported === 'string') return reported;
+  const containers = valueAt(deployment, 'spec', 'template', 'spec', 'containers');
+  const image = Array.isArray(containers) ? String(valueAt(containers[0], 'image')) : '';
+  const tag = named(/:v?(\d+\.\d+\.\d+)(?:@|$)/.exec(image)?.[1]);
+  return tag ?? (valueAt(app, 'status', 'observedGeneration') === undefined ? undefined : UNREPORTED);
+}
+
+function chartOf(name: string, object: KubeObject | undefined): string | undefined {
+  return named(
+    new RegExp(`^${name}-(${SEMVER})`).exec(object?.metadata.labels?.['helm.sh/chart'] ?? '')?.[1],
+  );
+}
+
+function named(tag: string | undefined): string | undefined {
+  return tag === '0.1.0' ? UNREPORTED : tag;
+}

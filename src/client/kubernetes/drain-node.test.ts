@@ -1,0 +1,35 @@
+/** Which node a drill drains. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Node, Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { mostUsed } from './drain-node.ts';
+
+const node = (name: string, more: object = {}): Node => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name },
+  status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  ...more,
+});
+const pods = (nodeName: string, count: number): Pod[] =>
+  Array.from({ length: count }, (_, at) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: `web-${nodeName}-${at}`, labels: { 'holdfast.dev/service': 'web' } },
+    spec: { nodeName },
+  }));
+
+test('the node with the most instances is drained, rather one without the users who are played', () => {
+  const nodes = [node('a'), node('b'), node('c')];
+  const all = [...pods('a', 1), ...pods('b', 3), ...pods('c', 2)];
+  assert.equal(mostUsed(nodes, all, undefined), 'b');
+  assert.equal(mostUsed(nodes, all, 'b'), 'c');
+  assert.equal(mostUsed(nodes, pods('b', 1), 'b'), 'b', 'nobody else has any');
+});
+
+test('none is drained where the pods could go nowhere', () => {
+  const closed = node('b', { spec: { unschedulable: true } });
+  const silent = node('c', { status: { conditions: [] } });
+  assert.equal(mostUsed([node('a'), closed, silent], pods('a', 2), undefined), undefined);
+  assert.equal(mostUsed([node('a'), node('d')], pods('b', 2), undefined), undefined, 'no instance is there');
+});

@@ -1,0 +1,78 @@
+/** Kills all processes of a container of Holdfast's own at once, as a crash does. */
+import { sleep } from '../../base/sleep.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
+import type { Lease } from '../../kube/lease.ts';
+import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
+import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+
+export interface KilledContainer {
+  readonly pod: ObjectRef;
+  readonly container: string;
+}
+
+/** Its first process is tini, which ends with the one that it has started; nobody can kill it from inside. */
+const KILL_ALL = ['/bin/sh', '-c', 'kill -9 -1'];
+const PAUSE = 100;
+/** Until the kubelet tells of its end; ms. */
+const ENDED_WITHIN = 15_000;
+/** Until a controller leads again: it may have to wait for the end of a lease; ms. */
+const LED_WITHIN = 60_000;
+
+/** @returns what went wrong */
+export async function killContainer(
+  client: KubeClient,
+  { pod, container }: KilledContainer,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const before = await lifeOf(client, { pod, container });
+  await client.exec({ pod, container, command: KILL_ALL });
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(ENDED_WITHIN)]);
+  while (!limit.aborted) {
+    if ((await lifeOf(client, { pod, container })) !== before) return undefined;
+    await sleep(PAUSE);
+  }
+  return `the container ${container} of ${pod.name} could not be killed`;
+}
+
+/** Tells one life of a container from the next. */
+async function lifeOf(client: KubeClient, { pod, container }: KilledContainer): Promise<string> {
+  const found = await client.get<Pod>(RESOURCE_TYPES.Pod, pod);
+  const status = found?.status?.containerStatuses?.find(({ name }) => name === container);
+  return JSON.stringify([found?.metadata.uid, status?.state?.running, status?.restartCount]);
+}
+
+const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
+
+/** Kills the controller that leads. Resolves when one leads again, or with what went wrong. */
+export async function killLeader(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
+  const pod = await leaderOf(client);
+  if (pod === undefined) return 'no controller leads';
+  const problem = await killContainer(client, { pod, container: 'controller' }, signal);
+  return problem ?? (await ledAgain(client, pod, signal));
+}
+
+async function leaderOf(client: KubeClient): Promise<ObjectRef | undefined> {
+  const { items } = await client.list<KubeObject>(RESOURCE_TYPES.Pod, { labelSelector: CONTROLLER });
+  const namespace = items[0]?.metadata.namespace;
+  if (namespace === undefined) return undefined;
+  const lease = await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE });
+  const name = lease?.spec?.holderIdentity ?? '';
+  return name === '' ? undefined : { namespace, name };
+}
+
+async function ledAgain(
+  client: KubeClient,
+  { namespace }: ObjectRef,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const renewed = async (): Promise<string | undefined> =>
+    (await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE }))?.spec?.renewTime;
+  const last = await renewed();
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(LED_WITHIN)]);
+  while (!limit.aborted) {
+    if ((await renewed()) !== last) return undefined;
+    await sleep(PAUSE);
+  }
+  return 'no controller leads any more';
+}

@@ -1,0 +1,117 @@
+/** Starts the pod that plays users, speaks with it through the API server, and removes it. */
+import { randomBytes } from 'node:crypto';
+import { OperationError, UserError } from '../../base/errors.ts';
+import type { App } from '../../app/model.ts';
+import { sleep } from '../../base/sleep.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { objectPath, RESOURCE_TYPES, type KubeObject, type OwnerReference } from '../../kube/kube-object.ts';
+import { loadJob, loadSecret, type LoadJobInput } from '../../platform/kubernetes/objects/load-job.ts';
+import { ownerOf } from '../../platform/kubernetes/objects/manifest.ts';
+import { namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import type { AppObject, ContainerSpec, Deployment, Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { podProblem } from '../../platform/kubernetes/observe/pod-problem.ts';
+
+export interface LoadPodInput {
+  readonly client: KubeClient;
+  readonly object: AppObject;
+  readonly app: App;
+  /** What `holdfast load` reads, by the name of the file; less than 1 MB. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly signal: AbortSignal;
+}
+
+export interface LoadPod {
+  readonly node: string | undefined;
+  /** A POST; its answer whatever its status. */
+  send(path: string, body: string, headers: Readonly<Record<string, string>>): Promise<LoadAnswer>;
+  /** Removes the Job with all that is its own. The pod ends in order. */
+  remove(): Promise<void>;
+}
+
+export interface LoadAnswer {
+  readonly status: number;
+  readonly body: string;
+}
+
+/** Until the pod runs, whose image may still have to be pulled; ms. */
+const START_TIMEOUT = 180_000;
+const LOOK_INTERVAL = 300;
+
+export async function startLoadPod(input: LoadPodInput): Promise<LoadPod> {
+  const { client, object, app, files } = input;
+  const namespace = object.metadata.namespace ?? client.namespace;
+  const name = `${app.name}-load-${randomBytes(4).toString('hex')}`;
+  const image = await imageOf(client, app, namespace);
+  const job: LoadJobInput = { app, namespace, name, owner: ownedBy(object), ...image };
+  const made = await client.create<KubeObject>(loadJob(job));
+  const remove = (): Promise<void> => client.remove(RESOURCE_TYPES.Job, { namespace, name });
+  try {
+    await client.create<KubeObject>(loadSecret(ownedBy(made), job, files));
+    const { metadata, spec } = await running(input, { namespace, name });
+    const pod = { namespace, name: `${metadata.name}:${PORTS.state}` };
+    const proxy = objectPath(RESOURCE_TYPES.Pod, pod, 'proxy');
+    return {
+      node: spec.nodeName,
+      send: async (path, body, headers) => {
+        const answer = await client.raw('POST', `${proxy}${path}`, { body, headers });
+        return { status: answer.status, body: answer.body.toString() };
+      },
+      remove,
+    };
+  } catch (error) {
+    await remove();
+    throw error;
+  }
+}
+
+/** Without blocking the owner's end, for which not everybody has the right. */
+function ownedBy(object: KubeObject): OwnerReference {
+  const { apiVersion, kind, name, uid } = ownerOf(object);
+  return { apiVersion, kind, name, uid };
+}
+
+/** The routers' image is the program of this cluster, and their pods show that it can be had. */
+async function imageOf(
+  client: KubeClient,
+  app: App,
+  namespace: string,
+): Promise<Pick<LoadJobInput, 'image' | 'pullPolicy'>> {
+  const name = namesOf(app.name).router;
+  const found = await client.get<Deployment>(RESOURCE_TYPES.Deployment, { namespace, name });
+  const spec = found?.spec as
+    | { readonly template?: { readonly spec?: { readonly containers?: readonly RouterContainer[] } } }
+    | undefined;
+  const [container] = spec?.template?.spec?.containers ?? [];
+  if (container === undefined) throw new UserError(`${app.name} has no router yet, so it has no users`);
+  return { image: container.image, pullPolicy: container.imagePullPolicy ?? 'IfNotPresent' };
+}
+
+type RouterContainer = ContainerSpec & { readonly imagePullPolicy?: string };
+
+async function running(
+  { client, signal }: Pick<LoadPodInput, 'client' | 'signal'>,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): Promise<Pod> {
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
+  const labelSelector = `batch.kubernetes.io/job-name=${name}`;
+  let start: Start = { problem: 'it has no pod', failed: false };
+  while (!limit.aborted && !start.failed) {
+    const [pod] = (await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector })).items;
+    if (pod?.status?.containerStatuses?.[0]?.state?.running !== undefined) return pod;
+    if (pod !== undefined) start = startOf(pod, start);
+    await sleep(LOOK_INTERVAL, limit);
+  }
+  signal.throwIfAborted();
+  throw new OperationError(`the Job ${name}, which makes the load, does not start: ${start.problem}`);
+}
+
+interface Start {
+  readonly problem: string;
+  readonly failed: boolean;
+}
+
+function startOf(pod: Pod, before: Start): Start {
+  const found = podProblem(pod, new Set());
+  const hasEnded = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
+  return { problem: found?.text ?? before.problem, failed: hasEnded || found?.failed === true };
+}

@@ -1,0 +1,96 @@
+/** What the pods of an application use of their nodes, as the metrics server says: averages over the last seconds. */
+import { valueAt } from '../../base/raw-value.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
+import { quantity } from '../../kube/quantity.ts';
+import { APP_LABEL, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+
+export interface PodUsage {
+  readonly name: string;
+  readonly service?: string;
+  /** Processors. */
+  readonly cpu: number;
+  /** Bytes. */
+  readonly memory: number;
+}
+
+export interface NodeUsage {
+  readonly node: string;
+  readonly processors: number;
+  /** Processors that were at work, whoever had them. */
+  readonly busy: number;
+  /** Those of the application. */
+  readonly pods: readonly PodUsage[];
+}
+
+const METRICS = '/apis/metrics.k8s.io/v1beta1';
+
+/** Of the node with pods of the application that has the least reserve; undefined when nobody says it, or the user may not ask. */
+export async function fullestNode(
+  client: KubeClient,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): Promise<NodeUsage | undefined> {
+  const labelSelector = `${APP_LABEL}=${name}`;
+  const query = new URLSearchParams({ labelSelector }).toString();
+  try {
+    const [{ items: pods }, { items: nodes }, ...used] = await Promise.all([
+      client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector }),
+      client.list<KubeObject>(RESOURCE_TYPES.Node),
+      metricsAt(client, `${METRICS}/namespaces/${encodeURIComponent(namespace)}/pods?${query}`),
+      metricsAt(client, `${METRICS}/nodes`),
+    ]);
+    return fullestOf({ pods, nodes, ofPods: used[0] ?? [], ofNodes: used[1] ?? [] });
+  } catch {
+    return undefined;
+  }
+}
+
+async function metricsAt(client: KubeClient, path: string): Promise<readonly object[]> {
+  const { status, body } = await client.raw('GET', path);
+  if (status !== 200) throw new Error(`${path}: ${status}`);
+  const items = valueAt(JSON.parse(body.toString()), 'items');
+  return Array.isArray(items) ? (items as object[]) : [];
+}
+
+export interface Usages {
+  readonly pods: readonly Pod[];
+  readonly nodes: readonly KubeObject[];
+  /** PodMetrics and NodeMetrics (metrics.k8s.io). */
+  readonly ofPods: readonly object[];
+  readonly ofNodes: readonly object[];
+}
+
+/** Pure. */
+export function fullestOf({ pods, nodes, ofPods, ofNodes }: Usages): NodeUsage | undefined {
+  const found = nodes.flatMap((node): NodeUsage[] => {
+    const { name } = node.metadata;
+    const here = pods.filter(({ spec }) => spec.nodeName === name);
+    const used = ofNodes.find((metrics) => valueAt(metrics, 'metadata', 'name') === name);
+    const processors = quantity(valueAt(node, 'status', 'capacity', 'cpu')) ?? 0;
+    if (here.length === 0 || used === undefined || processors === 0) return [];
+    const busy = quantity(valueAt(used, 'usage', 'cpu')) ?? 0;
+    return [{ node: name, processors, busy, pods: here.flatMap((pod) => usageOf(pod, ofPods)) }];
+  });
+  return found.toSorted((a, b) => b.busy / b.processors - a.busy / a.processors)[0];
+}
+
+function usageOf({ metadata }: Pod, ofPods: readonly object[]): PodUsage[] {
+  const used = ofPods.find((metrics) => valueAt(metrics, 'metadata', 'name') === metadata.name);
+  const containers = valueAt(used, 'containers');
+  if (!Array.isArray(containers)) return [];
+  const sum = (of: 'cpu' | 'memory'): number =>
+    containers.reduce(
+      (total: number, container) => total + (quantity(valueAt(container, 'usage', of)) ?? 0),
+      0,
+    );
+  const service = metadata.labels?.[SERVICE_LABEL];
+  return [
+    {
+      name: metadata.name,
+      cpu: sum('cpu'),
+      memory: sum('memory'),
+      ...(service === undefined ? {} : { service }),
+    },
+  ];
+}

@@ -1,0 +1,25 @@
+/** Tries migrations again by removing their Job. The controller makes a new Job if the migrations are still due. */
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import { holds, type Job, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { startProblem } from '../../platform/kubernetes/observe/observe-migrations.ts';
+import type { AppRef } from './app-access.ts';
+
+/**
+ * Removes the Jobs that have failed or can't start, and no other. This skips no contract: the controller has noted that the
+ * contract has begun, and other files wait until its new Job has ended. @returns how many Jobs were removed
+ */
+export async function retryMigrations(
+  client: KubeClient,
+  { namespace, name }: AppRef,
+  now: number,
+): Promise<number> {
+  const own = { namespace, labelSelector: `${APP_LABEL}=${name},app.kubernetes.io/name=migrations` };
+  const { items: jobs } = await client.list<Job>(RESOURCE_TYPES.Job, own);
+  const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, own);
+  const stuck = jobs.filter((job) => holds(job, 'Failed') || startProblem(job, { pods, now }) !== undefined);
+  for (const { metadata } of stuck)
+    await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
+  return stuck.length;
+}

@@ -1,0 +1,84 @@
+/** Carries out the steps of `planRouter`. The steps that a machine has too go to `RouterChanges`. */
+import type { RouterChanges } from '../../routing/router/router-changes.ts';
+import type { HaproxyRouter } from '../../routing/router/runtime/haproxy-router.ts';
+import { CommandRefused } from '../../routing/router/runtime/runtime-socket.ts';
+import type { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
+import { serverKey, type RouterStep } from './fleet-plan.ts';
+import type { RouterView } from './router-view.ts';
+
+export interface FleetChangesParts {
+  readonly changes: RouterChanges;
+  readonly haproxy: HaproxyRouter;
+  readonly pins: SharedPins;
+  readonly log: (text: string) => void;
+  /** A server is out, or could not be taken out. */
+  readonly onRemoved: () => void;
+  readonly onError: (error: unknown, signal: AbortSignal) => void;
+}
+
+export class FleetChanges {
+  readonly #parts: FleetChangesParts;
+  readonly #leaving = new Set<string>();
+  /** The certificate that HAProxy has refused last. It would refuse it again. */
+  #badCertificate: string | undefined;
+
+  constructor(parts: FleetChangesParts) {
+    this.#parts = parts;
+  }
+
+  /** Keys of the servers that are being taken out. */
+  get leaving(): ReadonlySet<string> {
+    return this.#leaving;
+  }
+
+  /** The driver does a reload itself. */
+  async apply(step: RouterStep, signal: AbortSignal): Promise<void> {
+    const { changes, haproxy, pins } = this.#parts;
+    switch (step.kind) {
+      case 'reload':
+        return;
+      case 'add':
+      case 'drain':
+      case 'undrain':
+      case 'publish':
+        return changes.apply(step, signal);
+      case 'cut':
+        return haproxy.cutRequests(step.service, step.name, signal);
+      case 'free':
+        return pins.free(step.service, step.ids, signal);
+      case 'announce':
+        return pins.announce(step.ids, signal);
+      case 'hold':
+        return pins.hold(step.service, step.ids, signal);
+      case 'remove':
+        return this.#remove(step.service, step.name, signal);
+    }
+  }
+
+  async renewCertificate({ structure, certificate }: RouterView, signal: AbortSignal): Promise<void> {
+    if (structure.tls === undefined || certificate === undefined) return;
+    if ([this.#parts.changes.certificate, this.#badCertificate].includes(certificate.pem)) return;
+    this.#badCertificate = undefined;
+    await this.#parts.changes.renewCertificate(certificate.pem, signal).catch((error: unknown) => {
+      if (!(error instanceof CommandRefused)) throw error;
+      this.#badCertificate = certificate.pem;
+      this.#parts.log(`keeps its certificate: ${error.reply}`);
+      throw error;
+    });
+    this.#parts.log(`shows another certificate, until ${new Date(certificate.expires).toISOString()}`);
+  }
+
+  /** Works in the background, so that other steps do not wait for the requests at this server. */
+  #remove(service: string, name: string, signal: AbortSignal): void {
+    const { changes, onError, onRemoved } = this.#parts;
+    const key = serverKey(service, name);
+    this.#leaving.add(key);
+    changes
+      .apply({ kind: 'remove', service, name }, signal)
+      .catch((error: unknown) => onError(error, signal))
+      .finally(() => {
+        this.#leaving.delete(key);
+        onRemoved();
+      });
+  }
+}

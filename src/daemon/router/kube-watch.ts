@@ -1,0 +1,27 @@
+/** Watches of the real Kubernetes API, from inside a pod. */
+import { messageOf } from '../../base/errors.ts';
+import { inClusterConnection, type Environment } from '../../kube/connection.ts';
+import { Informer } from '../../kube/informer.ts';
+import { KubeClient } from '../../kube/kube-client.ts';
+import type { KubeObject } from '../../kube/kube-object.ts';
+import type { WatchChoice, Watched, WatchObjects } from './router-source.ts';
+
+/** What it may not read yet it is soon asked for again: its rights come about at the same time. ms. */
+const DELAYS = { first: 100, most: 2_000 };
+
+/** @throws UserError outside of a pod */
+export async function kubeWatch(
+  env: Environment,
+  namespace: string,
+  log: (text: string) => void,
+): Promise<WatchObjects> {
+  const connection = await inClusterConnection(env);
+  const client = new KubeClient(connection, { userAgent: 'holdfast-router', manager: 'holdfast-router' });
+  const onError = (error: unknown): void => log(messageOf(error));
+  return <T extends KubeObject>(choice: WatchChoice, signal: AbortSignal): Watched<T> => {
+    const pace = { delays: DELAYS };
+    const informer = new Informer<T>(client, { ...choice, namespace, random: Math.random, onError, pace });
+    void informer.start(signal);
+    return informer;
+  };
+}

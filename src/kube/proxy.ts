@@ -1,0 +1,72 @@
+/**
+ * Which proxy stands between here and an API server, by the variables that kubectl and most programs know
+ * (https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config). Pure.
+ */
+import { BlockList, isIP } from 'node:net';
+import { socketHost } from '../base/host-and-port.ts';
+import { UserError } from '../base/errors.ts';
+import type { Environment } from './connection.ts';
+
+/** @returns a URL; undefined when the server is reached directly. @throws UserError for a proxy of an unknown kind */
+export function proxyFor(server: string, env: Environment): string | undefined {
+  const url = new URL(server);
+  const { protocol, port } = url;
+  const isSecure = protocol === 'https:';
+  const name = isSecure ? 'HTTPS_PROXY' : 'HTTP_PROXY';
+  const proxy = variable(env, name);
+  if (proxy === undefined) return undefined;
+  const host = socketHost(url).toLowerCase();
+  const isSpared = isSparedBy({ host, port: port === '' ? (isSecure ? '443' : '80') : port });
+  if (isLoopback(host) || (variable(env, 'NO_PROXY') ?? '').split(',').some(isSpared)) return undefined;
+  return checkedProxy(proxy, name);
+}
+
+/** @param where what names it, for the message. @throws UserError when it is no proxy that is spoken to here */
+export function checkedProxy(proxy: string, where: string): string {
+  const url = proxy.includes('://') ? proxy : `http://${proxy}`;
+  const protocol = URL.parse(url)?.protocol;
+  if (protocol === 'http:' || protocol === 'https:') return url;
+  // The URL can have a password.
+  throw new UserError(`${where} must be the URL of a proxy with http: or https:; others are not supported`);
+}
+
+/** In capitals first, as Go does; an empty one is none. */
+function variable(env: Environment, name: string): string | undefined {
+  return [env[name], env[name.toLowerCase()]].find((value) => value !== undefined && value !== '');
+}
+
+function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
+}
+
+interface Target {
+  readonly host: string;
+  readonly port: string;
+}
+
+/** For one entry of NO_PROXY: `*`, an address, a network, a domain with what is below it, or `.domain` for that alone. */
+function isSparedBy({ host, port }: Target): (entry: string) => boolean {
+  return (text) => {
+    const entry = text.trim().toLowerCase();
+    if (entry === '' || entry === '*') return entry === '*';
+    if (entry.includes('/')) return isInNetwork(host, entry);
+    const [, name = entry, wantedPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
+    return wantedPort === port && isNamedBy(host, name.replaceAll(/^\[|\]$|^\*(?=\.)/g, ''));
+  };
+}
+
+function isNamedBy(host: string, name: string): boolean {
+  if (host === name || isIP(host) !== 0) return host === name;
+  return host.endsWith(name.startsWith('.') ? name : `.${name}`);
+}
+
+function isInNetwork(host: string, network: string): boolean {
+  const [address = '', length = ''] = network.split('/');
+  const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
+  const isNetwork =
+    isIP(address) !== 0 && /^\d+$/.test(length) && Number(length) <= (family === 'ipv6' ? 128 : 32);
+  if (!isNetwork || isIP(host) !== isIP(address)) return false;
+  const list = new BlockList();
+  list.addSubnet(address, Number(length), family);
+  return list.check(host, family);
+}
