@@ -4,6 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
+import { pollUntil } from '../../src/base/poll.ts';
+import { sleep } from '../../src/base/sleep.ts';
 import type { Entry } from '../../src/ledger/entry.ts';
 import { LogReader } from '../../src/ledger/log-reader.ts';
 import { makeTables } from '../../src/ledger/schema.ts';
@@ -20,6 +22,8 @@ import { History } from './history.ts';
 const LOG = 'orders';
 /** As long as a test may take; ms. */
 const FOR_EVER = 600_000;
+/** Shorter than the timeout of a reader, in ms. */
+const LONGEST_STALL = 5_000;
 const INSERT = `INSERT INTO ${itemTable} (log, entry_key, payload) VALUES (?, ?, ?)`;
 
 describe('a batch', () => {
@@ -31,9 +35,8 @@ describe('a batch', () => {
   const applications: Connection[] = [];
 
   before(async () => {
-    // Other test servers never sync. InnoDB saves table statistics in the background and syncs while it holds the
-    // dictionary latch, so with a stalled disk that would keep every reader from opening a table.
-    server = await startMariadb(undefined, ['--innodb-flush-method=O_DIRECT', '--innodb-stats-persistent=0']);
+    // Other test servers never sync.
+    server = await startMariadb(undefined, ['--innodb-flush-method=O_DIRECT']);
     admin = await createConnection(server.url());
     reader = new LogReader(server.url());
   });
@@ -92,31 +95,48 @@ describe('a batch', () => {
     await assert.rejects(open.query(INSERT, [LOG, 'waiting', '']), /Duplicate entry/);
   });
 
-  it('is read by nobody before it is on the disk', async (t) => {
+  /**
+   * Stalls the disk, writes an entry, and checks that no reader returns until the disk responds again.
+   * @returns whether the entry became visible and every reader got as far as its sync
+   */
+  async function readWhileDiskStalls(key: string): Promise<boolean> {
     const fresh = new LogReader(server.url());
-    assert.deepEqual(await fresh.heads(), []);
+    const size = (await keys()).length + 1;
     const pid = await readFile(join(server.configuration.paths.data, 'mariadbd.pid'), 'utf8');
-    const slow = await slowDisk(Number(pid), FOR_EVER);
-    // A rejected read fails the test while this function still runs, and the next test must not meet a stalled disk.
-    t.after(() => slow[Symbol.asyncDispose]());
-    t.after(() => fresh.close());
-    const written = write([waitingFor('slow')]);
-    await eventually('the database shows it', async () => {
-      const [rows] = await admin.query<RowDataPacket[]>(`SELECT seq FROM ${entryTable}`);
-      return rows.length === 1;
-    });
+    const count = async (from: string): Promise<number> =>
+      (await admin.query<RowDataPacket[]>(`SELECT 1 FROM ${from}`))[0].length;
+    const syncing = `information_schema.PROCESSLIST WHERE INFO LIKE 'INSERT INTO ${sequencerTable}%'`;
     const read: unknown[] = [];
-    const answers = [fresh.entries(LOG, 1, 10), fresh.head(LOG), fresh.receipt(LOG, 'slow')];
-    const done = answers.map(async (answer) => read.push(await answer));
-    await eventually('they have read it, or wait', async () => {
-      const [rows] = await admin.query<RowDataPacket[]>('SHOW FULL PROCESSLIST');
-      const waiting = rows.filter(({ Info }) => String(Info).startsWith(`INSERT INTO ${sequencerTable}`));
-      return read.length + waiting.length === answers.length;
+    const slow = await slowDisk(Number(pid), FOR_EVER);
+    // The test's own queries can get stuck too, so only a timer can end the stall for certain.
+    const stalled = new AbortController();
+    let readEarly: unknown[] = [];
+    const released = sleep(LONGEST_STALL, stalled.signal).then(async () => {
+      stalled.abort();
+      readEarly = [...read];
+      await slow[Symbol.asyncDispose]();
     });
-    assert.deepEqual(read, []);
-    await slow[Symbol.asyncDispose]();
-    await Promise.all([written, ...done]);
+    const polling = { interval: 10, signal: stalled.signal };
+    const written = write([waitingFor(key)]);
+    await pollUntil(async () => (await count(entryTable)) === size, polling);
+    const answers = [fresh.entries(LOG, 1, 10), fresh.head(LOG), fresh.receipt(LOG, key)];
+    const done = answers.map(async (answer) => read.push(await answer));
+    await pollUntil(async () => read.length + (await count(syncing)) === answers.length, polling);
+    const isReached = !stalled.signal.aborted;
+    stalled.abort();
+    await Promise.allSettled([released, written, ...done]);
+    await fresh.close();
+    await written;
+    assert.deepEqual(readEarly, []);
     assert.equal(read.length, answers.length);
+    return isReached;
+  }
+
+  it('is read by nobody before it is on the disk', async () => {
+    // InnoDB's background threads sometimes sync while they hold a latch, which stalls the statements before they get
+    // to the point under test. Such an attempt proves nothing and is repeated.
+    for (let attempt = 1; !(await readWhileDiskStalls(`slow-${attempt}`)); attempt++)
+      assert.ok(attempt < 10, 'the readers never reached their sync');
   });
 
   it('lets those wait that may come after more than it takes', async () => {
