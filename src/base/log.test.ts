@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createLogger, logLineAsText } from './log.ts';
 
 const POD = { KUBERNETES_SERVICE_HOST: '10.96.0.1' };

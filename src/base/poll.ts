@@ -22,7 +22,7 @@ export async function pollUntil<T>(
   { interval, timeout, signal }: PollOptions,
 ): Promise<T | undefined> {
   const deadline = timeout === undefined ? undefined : AbortSignal.timeout(timeout);
-  const limit = deadline && signal ? AbortSignal.any([deadline, signal]) : (deadline ?? signal);
+  const limit = AbortSignal.any([deadline, signal].filter((one) => one !== undefined));
   while (true) {
     const result = await attempt();
     if (result !== undefined && result !== false) return result;
