@@ -1,4 +1,4 @@
-/** `agent`: the process in the database's pod. It runs MariaDB, answers probes, and ends both together. */
+/** `holdfast agent` is the main process of a database pod. It supervises MariaDB and serves the probes. */
 import { agentApi, serveAgentApi } from '../database/agent/agent-api.ts';
 import { groupCertificate } from '../database/agent/account-files.ts';
 import { agentSettings, type Membership } from '../database/agent/agent-settings.ts';
@@ -8,7 +8,10 @@ import type { Meeting } from '../database/replication/lease-store.ts';
 import { EXIT_FAILED, print } from './output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** Runs until a signal ends it. @returns 0 when MariaDB was shut down cleanly, 1 when it had to be killed */
+/**
+ * Runs until it is signalled.
+ * @returns 0 when MariaDB shut down cleanly, 1 when it had to be killed
+ */
 export async function agent(_options: CommonOptions, context: VerbContext): Promise<number> {
   const settings = agentSettings(context.env);
   const log = (line: string): void => print(context, `${new Date().toISOString()} agent: ${line}`);
@@ -37,7 +40,7 @@ export async function agent(_options: CommonOptions, context: VerbContext): Prom
       print(context, 'MariaDB was not shut down cleanly; it recovers at its next start', 'stderr');
     return isClean ? 0 : EXIT_FAILED;
   } catch (error) {
-    // Ended before there was a server to end.
+    // The signal arrived before the server had started.
     if (context.interrupted.aborted && error instanceof Error && error.name === 'AbortError') return 0;
     throw error;
   } finally {

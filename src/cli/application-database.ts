@@ -1,4 +1,4 @@
-/** The database of the application that the user stands in, for verbs that otherwise take DATABASE_URL and a folder. */
+/** Finds the database for commands that accept either an application or DATABASE_URL and a folder. */
 import { join } from 'node:path';
 import { UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
@@ -16,15 +16,15 @@ import { notRunning } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 
 export interface DatabasePlace {
-  /** Holds a password. */
+  /** The URL contains a password. */
   readonly url: string;
-  /** Where the migrations are. */
+  /** The folder with the migration files. */
   readonly folder: string;
-  /** Of the services, when each has one of its own. */
+  /** The services' accounts, if each service has its own. */
   readonly accounts?: readonly string[];
 }
 
-/** With a folder the database in DATABASE_URL, without one the application's own, as its administrator. @throws UserError */
+/** Returns the database in DATABASE_URL if a folder is given, and otherwise the application's, as its administrator. */
 export async function recordPlace(
   folder: string | undefined,
   options: CommonOptions,
@@ -36,11 +36,14 @@ export async function recordPlace(
 
 export interface Located {
   readonly folder: string;
-  /** Its DATABASE_URL is the migrator's. */
+  /** Its DATABASE_URL uses the migrator's account. */
   readonly context: VerbContext;
 }
 
-/** The folder that is named, or the application's with its database. @throws UserError */
+/**
+ * Returns the given folder, or the application's folder together with its database.
+ * @throws UserError
+ */
 export async function locateMigrations(
   folder: string | undefined,
   options: CommonOptions,
@@ -54,7 +57,7 @@ export async function locateMigrations(
   return { folder: place.folder, context: { ...context, env } };
 }
 
-/** Whether the verb is about the database in DATABASE_URL, and not about an application's. */
+/** Whether the command targets the database in DATABASE_URL rather than an application's. */
 export function namesDatabase({ app }: CommonOptions, { env }: VerbContext): boolean {
   return app === undefined && Boolean(env['DATABASE_URL']);
 }
@@ -70,7 +73,11 @@ async function placeAs(user: string, options: CommonOptions, context: VerbContex
   return { ...place, folder: join(folder, app.migrations.path) };
 }
 
-/** @param user whose URL it is to be, where the server is Holdfast's own. @throws UserError when it does not run */
+/**
+ * Returns the database's URL.
+ * @param user the account to use if Holdfast runs the server
+ * @throws UserError when the database is not running
+ */
 export async function databaseOf(
   app: App,
   folder: string,
@@ -89,12 +96,12 @@ export async function databaseOf(
   };
 }
 
-/** Of the server that runs here. */
+/** Returns the URL of the server that Holdfast runs on this machine. */
 async function ownUrl(state: StateFolder, user: string, database: string): Promise<string> {
   const password = await readIfThere(join(state.generated, 'database', user));
   const running = password === undefined ? [] : await survivors(state);
   const records = running.map(({ record }) => record);
-  // Of several servers the proxy knows the primary.
+  // With several servers, the proxy leads to the primary.
   const server =
     records.find(({ id }) => id === DATABASE_PROXY) ?? records.find(({ id }) => isDatabaseServer(id));
   if (password === undefined || !server) throw await notRunning({ state });

@@ -1,4 +1,4 @@
-/** `scale`, `restart` and `migrate run`: asks the running application for a change and shows how it goes. */
+/** `holdfast scale`, `restart` and `migrate run` request a change and show its progress. */
 import { UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
 import type { ApplicationControl, ShownStatus } from '../controller/control.ts';
@@ -12,11 +12,11 @@ import { controlOf, requireRunning } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 
 export interface ChangeOptions extends CommonOptions {
-  /** False: only asks for it. */
+  /** False returns as soon as the change has been requested. */
   readonly wait: boolean;
 }
 
-/** `login=3 community=4` */
+/** Takes arguments such as `login=3 community=4`. */
 export async function scale(
   wishes: readonly string[],
   options: ChangeOptions,
@@ -43,13 +43,13 @@ export async function restart(
 
 export interface Wish {
   readonly ask: (control: ApplicationControl) => Promise<ShownStatus | undefined>;
-  /** The services that it is about; none: all. */
+  /** The services that the change affects. The default is all of them. */
   readonly about?: readonly string[];
-  /** How many instances there are to be, by service. */
+  /** The requested instance counts, by service. */
   readonly counts?: Readonly<Record<string, number>>;
 }
 
-/** @returns 0 when the application is as wanted, 1 when it does not get there */
+/** @returns 0 when the application reaches the desired state, 1 when it does not */
 export async function change(options: ChangeOptions, context: VerbContext, wish: Wish): Promise<number> {
   const { ask, about } = wish;
   const control = await controlOf(options, context);
@@ -76,7 +76,10 @@ interface Followed {
   readonly context: VerbContext;
 }
 
-/** Shows how it goes, and who had to leave. @param first how things were when the change was asked for */
+/**
+ * Shows progress, and reports users who lost their session to a drain timeout.
+ * @param first the status when the change was requested
+ */
 async function followChange(
   control: ApplicationControl,
   first: Status | undefined,
@@ -96,7 +99,7 @@ async function followChange(
   return follow(look, { progress, until, quit: context.interrupted, pace: control.pace });
 }
 
-/** Somebody else has asked for another number meanwhile. */
+/** Detects that another command has requested a different count in the meantime. */
 function overtakenBy({ services }: Status, { counts = {} }: Wish): string | undefined {
   const others = services.filter(({ name, wanted }) => (counts[name] ?? wanted) !== wanted);
   const words = others.map(
@@ -106,7 +109,7 @@ function overtakenBy({ services }: Status, { counts = {} }: Wish): string | unde
   return words.length === 0 ? undefined : `Overtaken by another change: ${words.join(', ')}.`;
 }
 
-/** A service that fails is no failure of a change to another. */
+/** A failing service does not fail a change to another service. */
 function isDone(status: Status, about: readonly string[] | undefined): boolean {
   if (status.state === 'ready') return true;
   return about !== undefined && partsOf(status).every((part) => part.done || !about.includes(part.name));

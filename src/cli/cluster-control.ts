@@ -1,6 +1,6 @@
 /**
- * An application on a cluster, asked and changed as one on a machine is: its App tells how it is, and
- * carries what is asked for. While the API server does not answer, what was last known stays.
+ * Reads and changes an application through its App resource: the status is read from it, and overrides are written to
+ * its annotations. While the API server is unreachable, the last known status is returned.
  */
 import { UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
@@ -18,7 +18,7 @@ import { clusterPlaceOf, type ClusterPlace } from './cluster-place.ts';
 import { statusOfApp, stillAsked, withAsked, type Asked } from './cluster-status.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** How often an App is read while it is followed; ms. */
+/** The polling interval for an App, in ms. */
 const PACE = 400;
 
 export async function clusterControl(options: CommonOptions, context: VerbContext): Promise<ClusterControl> {
@@ -39,7 +39,7 @@ export class ClusterControl implements ApplicationControl {
     return (await this.look()).status;
   }
 
-  /** How the application is, and the generation of its App that this is about. */
+  /** Returns the status together with the generation of the App that it describes. */
   async look(): Promise<{ status: ShownStatus; generation: number }> {
     const { object, status } = await this.#read();
     return { status, generation: Number(object.status?.['observedGeneration'] ?? 0) };

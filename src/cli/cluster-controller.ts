@@ -1,6 +1,6 @@
 /**
- * `controller --cluster`: looks after every application of a cluster, in a pod. Several may run; one
- * leads, the others wait with a warm cache.
+ * `holdfast controller --cluster` is the Kubernetes operator. Of several replicas one is the leader, and the others
+ * wait with a warm cache.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -22,12 +22,15 @@ import { version } from '../base/own-build.ts';
 
 const HEALTH_PORT = '8081';
 
-/** Runs until it is told to end. @returns the exit code */
+/**
+ * Runs until it is signalled.
+ * @returns the exit code
+ */
 export async function clusterController(context: VerbContext): Promise<number> {
   const { env, interrupted } = context;
   const log = (about: string, text: string): void =>
     print(context, `${new Date().toISOString()} ${about}: ${text}`);
-  // Outside a pod, as a developer runs it, the kubeconfig says which cluster.
+  // A developer can run the operator outside a pod, against the kubeconfig's current context.
   const isInPod = env['KUBERNETES_SERVICE_HOST'] !== undefined;
   const connection = await (isInPod ? inClusterConnection(env) : kubeconfigConnection({ env }));
   const client = new KubeClient(connection, {
@@ -40,7 +43,7 @@ export async function clusterController(context: VerbContext): Promise<number> {
     client,
     ...defined({ namespace: namespace === '' ? undefined : namespace }),
     images: imagesOf(env),
-    // Services without a word on it, and so their endpoints, have the family of the API server's.
+    // Services that name no IP family get that of the API server, and so do their endpoints.
     ipv6: isIPv6(env['KUBERNETES_SERVICE_HOST'] ?? ''),
     identity: env['POD_NAME'] ?? `holdfast-${process.pid}`,
     routers: routerStates,

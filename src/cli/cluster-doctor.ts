@@ -8,7 +8,7 @@ import { clusterOf } from './cluster-place.ts';
 import { dotenvFinding, type Finding } from './finding.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** The checks that need to know the application are left out when there is no file. */
+/** Checks that need the application are skipped when there is no file. */
 export async function clusterFindings(options: CommonOptions, context: VerbContext): Promise<Finding[]> {
   const { client, namespace } = await clusterOf(options, context);
   const { app, finding, clashes = [] } = await fileFinding(options, context);

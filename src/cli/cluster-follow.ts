@@ -1,4 +1,4 @@
-/** Follows an App until what was deployed is there, or it is clear that it will not be. */
+/** Follows the rollout of an App until it is ready or has clearly failed. */
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import type { ShownStatus } from '../controller/control.ts';
 import { ClusterControl } from './cluster-control.ts';
@@ -11,16 +11,16 @@ import { painter } from './render-status.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 export interface FollowOptions extends CommonOptions {
-  /** False: only asks for it. */
+  /** False returns as soon as the change has been submitted. */
   readonly wait: boolean;
-  /** How long it is followed, such as `1h`. */
+  /** How long to follow the rollout, such as `1h`. */
   readonly timeout: string;
 }
 
-/** How long it takes until somebody wonders whether there is a controller; ms. */
+/** After this many ms without a response from the controller, the user is pointed to `doctor`. */
 const PATIENCE = 10_000;
 
-/** @param object the App as it was written. @returns the exit code: 0 when it is as wanted */
+/** @returns 0 when the rollout is complete, 1 when it fails or times out */
 export async function followApp(
   place: ClusterPlace,
   object: AppObject,

@@ -1,4 +1,7 @@
-/** The life of a controller of a cluster: it keeps a cache warm, waits until it leads, and then looks after every application. */
+/**
+ * The operator's main loop: it fills the cache, waits to become the leader, and then reconciles every App from a work
+ * queue.
+ */
 import { messageOf } from '../base/errors.ts';
 import { LoadScaling } from '../controller/load-scaling.ts';
 import { KeyedQueue } from '../kube/keyed-queue.ts';
@@ -20,7 +23,7 @@ import { LoadLooks } from '../scaling/load-looks.ts';
 import { UnreadyProbes, type SendProbe } from '../platform/kubernetes/unready-probes.ts';
 import { lookAfter, type RoundSurroundings } from './cluster-round.ts';
 
-/** Applications that are worked on at the same time. */
+/** How many Apps are reconciled at the same time. */
 const CONCURRENCY = 4;
 
 export interface ControllerParts
@@ -28,14 +31,14 @@ export interface ControllerParts
     Pick<PartsSurroundings, 'images' | 'ipv6' | 'routers' | 'now' | 'random'>,
     Pick<RoundSurroundings, 'identity' | 'log'> {
   readonly client: KubeClient;
-  /** Absent: applications of all namespaces. */
+  /** The namespace to watch. The default is all namespaces. */
   readonly namespace?: string;
-  /** Absent where pods can't be reached. */
+  /** Absent where the operator cannot reach pods. */
   readonly askAgent?: AskAgent;
   readonly sendProbe?: SendProbe;
-  /** From 0 to 1, so that controllers do not all try again at the same time. */
+  /** Returns a number from 0 to 1, so that replicas do not all retry at the same moment. */
   readonly jitter: () => number;
-  /** It has seen all there is, and could lead. */
+  /** Called once the cache is synced and this replica could lead. */
   readonly onReady: () => void;
 }
 
@@ -43,7 +46,7 @@ interface Surroundings extends ControllerParts {
   readonly cache: ClusterCache;
 }
 
-/** Runs until the signal is aborted, and gives the lease up then. */
+/** Runs until the signal is aborted, and then releases the lease. */
 export async function controlCluster(parts: ControllerParts, signal: AbortSignal): Promise<void> {
   const { client, namespace, identity, jitter: random, log } = parts;
   const onError = (error: unknown): void => log('cluster', messageOf(error));
@@ -54,7 +57,7 @@ export async function controlCluster(parts: ControllerParts, signal: AbortSignal
   await lead(client, options, (term, mayAct) => work({ ...parts, cache }, term, mayAct), signal);
 }
 
-/** The leader's work: every application once, and whenever something of it changes. */
+/** As the leader, reconciles every App once and again whenever one of its objects changes. */
 async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boolean): Promise<void> {
   const { cache, log, askAgent: ask, sendProbe } = around;
   log('controller', 'leads');
@@ -97,7 +100,7 @@ async function work(around: Surroundings, signal: AbortSignal, mayAct: () => boo
   }
 }
 
-/** Something has changed since it was looked at; the next round looks again. */
+/** The write was based on a stale object. The watch event for the newer one triggers another reconciliation. */
 function isOvertaken(error: unknown): boolean {
   return isConflict(error) || alreadyExists(error) || isNotFound(error);
 }

@@ -17,7 +17,7 @@ import { print, printJson } from './output.ts';
 import { prefixed } from './show-output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** Holdfast's own controller, which looks after all applications. */
+/** The log source for the operator, which serves all applications. */
 const CONTROLLER = 'controller';
 const CONTROLLER_SELECTOR = {
   labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller',

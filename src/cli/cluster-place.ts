@@ -11,7 +11,7 @@ import { MANAGER } from '../client/kubernetes/field-managers.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 import { version } from '../base/own-build.ts';
 
-/** Stands for the current context of the kubeconfig. */
+/** `--context .` means the kubeconfig's current context. */
 const CURRENT = '.';
 
 export interface Cluster {
@@ -24,7 +24,7 @@ export interface ClusterPlace {
   readonly ref: AppRef;
 }
 
-/** @throws UserError without `--context`, or when the kubeconfig does not have it */
+/** @throws UserError when the target names no context, or the kubeconfig does not have it */
 export async function clusterOf(options: CommonOptions, { env }: VerbContext): Promise<Cluster> {
   if (options.context === undefined)
     throw new UserError('this is done on a cluster; name its context: --context NAME, or --context .');
@@ -34,7 +34,10 @@ export async function clusterOf(options: CommonOptions, { env }: VerbContext): P
   return { client, namespace: options.namespace ?? client.namespace };
 }
 
-/** The options with context and namespace by name, so that they mean the same when the kubeconfig's current ones change. */
+/**
+ * Resolves the context and namespace to explicit names, so that the target stays the same if the kubeconfig's current
+ * context changes.
+ */
 export async function withNamedPlace<Options extends CommonOptions>(
   options: Options,
   { env }: Pick<VerbContext, 'env'>,
@@ -44,14 +47,14 @@ export async function withNamedPlace<Options extends CommonOptions>(
   return { ...options, context: name, namespace: options.namespace ?? namespace };
 }
 
-/** The App that the nearest file names; without a file the only one of the namespace. */
+/** Finds the App that the nearest file names or, without a file, the only App in the namespace. */
 export async function clusterPlaceOf(options: CommonOptions, context: VerbContext): Promise<ClusterPlace> {
   const { client, namespace } = await clusterOf(options, context);
   const name = (await nameInFile(options, context)) ?? (await onlyName(client, namespace));
   return { client, ref: { namespace, name } };
 }
 
-/** A file that is wrong elsewhere names its App all the same. */
+/** Reads only the `name` key, so that a file with other errors still identifies its App. */
 async function nameInFile({ app }: CommonOptions, { cwd }: VerbContext): Promise<string | undefined> {
   const file = await locateApp(app, cwd).then(
     (location) => location.file,

@@ -1,4 +1,4 @@
-/** A round of the controller for one application of a cluster, with the App's conditions and Events that follow from it. */
+/** Reconciles one App, reports its status and Events, and decides when to requeue it. */
 import { messageOf } from '../base/errors.ts';
 import { conditionsOf } from '../controller/conditions.ts';
 import type { LoadScaling } from '../controller/load-scaling.ts';
@@ -25,24 +25,26 @@ import type { UnreadyProbes } from '../platform/kubernetes/unready-probes.ts';
 import type { LoadLooks } from '../scaling/load-looks.ts';
 import { reportStatus } from '../platform/kubernetes/report-status.ts';
 
-/** How soon it is looked again who has left a leaving instance, and how warm a new one may be; ms. */
+/** The requeue interval while an instance drains or warms up, in ms. */
 const LEAVING_INTERVAL = 2_000;
-/** How soon what the API server refused is tried again; ms. */
+/** The requeue interval after the API server has denied a write, in ms. */
 const DENIED_INTERVAL = 30_000;
-/** How soon what could not be used is looked at again: a Secret that it lacks is not watched; ms. */
+/** The requeue interval for an unusable spec, in ms. The cause may be a missing Secret, which is not watched. */
 const PROBLEM_INTERVAL = 10_000;
-/** How soon an instance that is not ready is looked at again: no watch tells when its time is up; ms. */
+/**
+ * The requeue interval while an instance is not ready, in ms. No watch event announces that its deadline has passed.
+ */
 const UNREADY_INTERVAL = 5_000;
-/** How often an application is looked at without a reason; ms. */
+/** Every App is reconciled at least this often, in ms. */
 const RESYNC = 300_000;
 
 type PlannedStep = ReleaseStep | ClusterStep;
 
-/** What the rounds of all applications share. */
+/** The state and dependencies that the reconciliations of all Apps share. */
 export interface RoundSurroundings {
   readonly client: KubeClient;
   readonly cache: { app(key: string): AppObject | undefined };
-  /** What a round for an App works with. */
+  /** Builds the inputs of one reconciliation. */
   readonly parts: (
     object: AppObject,
   ) => Promise<
@@ -55,20 +57,20 @@ export interface RoundSurroundings {
   readonly loadLooks: PerApp<LoadLooks>;
   readonly computed: PerApp<RoundCache>;
   readonly scaling: PerApp<LoadScaling>;
-  /** Who writes Events. */
+  /** The reporting instance of Events. */
   readonly identity: string;
   readonly log: (about: string, text: string) => void;
-  /** Milliseconds since the epoch. */
+  /** Returns the time in ms since the epoch. */
   readonly now: () => number;
 }
 
 export interface Looked {
   readonly result: RoundResult;
-  /** When to look again in any case; ms from now. */
+  /** The App is requeued after this many ms at the latest. */
   readonly again: number;
 }
 
-/** One round for the App `key` (`namespace/name`), and what is told of it. Undefined when there is no more to do for it. */
+/** Reconciles the App `key` (`namespace/name`). Returns undefined when it need not be requeued. */
 export async function lookAfter(
   key: string,
   around: RoundSurroundings,
@@ -80,7 +82,7 @@ export async function lookAfter(
     forget(key, around);
     return undefined;
   }
-  // The change that this makes has a round of its own.
+  // Applying a Helm release changes the App, which triggers another reconciliation.
   if (mayAct() && (await takeRelease(around.client, object))) return undefined;
   const { platform, store, wanted, keepRecord } = await around.parts(object);
   const paused = isPaused(object);
@@ -101,7 +103,8 @@ export async function lookAfter(
     if (!mayAct()) return undefined;
     await report(object, result, paused, around);
   } finally {
-    // Also of a round that was overtaken: the next one finds the step done, and does not tell of it.
+    // Events are written even after a conflict, because the next reconciliation finds the step done and would not
+    // report it.
     await tellEvents(
       object,
       done.flatMap((step) => eventOf(step) ?? []),
@@ -117,7 +120,10 @@ function forget(key: string, around: RoundSurroundings): void {
   for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
 }
 
-/** A record that a quota or a policy refuses stays behind, which must not keep the rest of the application from being brought about. */
+/**
+ * A quota or policy may deny the database record. The record is then stale, which must not block the rest of the
+ * application.
+ */
 function unlessDenied(log: (text: string) => void): (error: unknown) => void {
   return (error) => {
     if (!(error instanceof KubeApiError) || !isDenial(error)) throw error;
@@ -125,13 +131,13 @@ function unlessDenied(log: (text: string) => void): (error: unknown) => void {
   };
 }
 
-/** Until instances and routers are to be asked for sessions and load, of which no watch tells; ms. */
+/** Returns the time until instances and routers must be polled for sessions and load, which no watch reports, in ms. */
 function untilAsking(key: string, result: RoundResult, { loadLooks, sessions }: RoundSurroundings): number {
   const nextLook = result.followsLoad === true ? loadLooks.of(key).pause : Infinity;
   return Math.min(nextLook, sessions.of(key).pause ?? Infinity);
 }
 
-/** Where nothing tells when something has changed; ms. */
+/** Returns the requeue interval for changes that no watch reports, in ms. */
 function againAfter(result: RoundResult): number {
   const instances = result.status?.services.flatMap((service) => service.instances) ?? [];
   if (result.leaving || instances.some(({ warm }) => warm !== undefined)) return LEAVING_INTERVAL;
@@ -140,7 +146,7 @@ function againAfter(result: RoundResult): number {
   return result.denied === undefined ? RESYNC : DENIED_INTERVAL;
 }
 
-/** Also of a spec that can't be used otherwise. */
+/** Reads `paused` from the raw spec, so that it also works for an invalid spec. */
 function isPaused({ spec }: AppObject): boolean {
   return typeof spec === 'object' && spec !== null && 'paused' in spec && spec.paused === true;
 }
@@ -160,7 +166,7 @@ async function report(
   await tellEvents(object, [...roleEvents(before, conditions), ...losses], around);
 }
 
-/** Events are an extra: what can't be written is not missed. */
+/** Events are best effort: a failed write is logged and not retried. */
 async function tellEvents(
   object: AppObject,
   events: readonly AppEvent[],

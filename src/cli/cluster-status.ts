@@ -1,17 +1,17 @@
-/** What an App says of itself becomes the status that the verbs show, the same as on a machine. Pure. */
+/** Converts the status of an App resource to the status that a machine would report. Pure. */
 import { defined } from '../base/defined.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../controller/status.ts';
 import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
 import { appCondition, readinessOf, type Readiness } from '../platform/kubernetes/observe/readiness.ts';
 import type { ShownStatus } from '../controller/control.ts';
 
-/** What was asked for by hand, and by what it can be seen that the controller knows of it. */
+/** Overrides that this client has written and that the controller may not have seen yet. */
 export interface Asked {
-  /** How many instances there are to be, by service. */
+  /** The requested instance counts, by service. */
   readonly counts?: Readonly<Record<string, number>>;
-  /** Instances that are to be replaced, by service. */
+  /** The instances that a restart must replace, by service. */
   readonly replaced?: Readonly<Record<string, readonly string[]>>;
-  /** Migrations are to be tried again; since when the App has stood still. */
+  /** Set after a retry of the migrations: the transition time of the App's `Stalled` condition before the retry. */
   readonly heldSince?: string;
 }
 
@@ -36,7 +36,7 @@ const NOTHING: Omit<Status, 'name'> = {
   waiting: [],
 };
 
-/** The API server keeps what the definition of App names, and nothing more. */
+/** Returns the status without the fields that only the App resource has. */
 function reported({ status }: AppObject): Partial<Status> {
   const { observedGeneration: _, takesReleases: _takes, conditions: _conditions, ...detail } = status ?? {};
   return detail;
@@ -62,7 +62,7 @@ function unseenReason({ status }: AppObject): string {
     : 'the controller has not looked at the latest change yet';
 }
 
-/** What was asked for is on its way until the status shows that the controller has heard of it. */
+/** Reports `changing` until the status shows that the controller has seen the pending overrides. */
 export function withAsked(status: ShownStatus, object: AppObject, asked: Asked): ShownStatus {
   const services = status.services.filter((service) => isUnheard(service, asked)).map(({ name }) => name);
   const waits = services.map((part) => ({ part, reason: 'is asked of the controller' }));
@@ -71,7 +71,7 @@ export function withAsked(status: ShownStatus, object: AppObject, asked: Asked):
   return { ...status, state: 'changing', waiting: [...status.waiting, ...waits] };
 }
 
-/** Without the numbers that the controller has heard of: the load, or somebody else, may change those again. */
+/** Drops the counts that the controller has seen, because autoscaling or another user may change them again. */
 export function stillAsked({ services }: Status, asked: Asked): Asked {
   const counts = Object.entries(asked.counts ?? {}).filter(
     ([service, count]) => !services.some(({ name, wanted }) => name === service && wanted === count),

@@ -1,4 +1,4 @@
-/** Talks to a running application over its control socket. */
+/** The client for the controller's HTTP API on its Unix socket. */
 import { request } from 'node:http';
 import { defined } from '../base/defined.ts';
 import { errorCode, OperationError, UserError } from '../base/errors.ts';
@@ -10,7 +10,7 @@ export class NotRunning extends Error {
   override readonly name = 'NotRunning';
 }
 
-/** The controller ended while its answer was waited for. */
+/** The controller exited while a request was in flight. */
 export class ControllerLost extends OperationError {
   constructor(options?: ErrorOptions) {
     super(
@@ -20,23 +20,23 @@ export class ControllerLost extends OperationError {
   }
 }
 
-/** For a controller that has answered before: "nobody listens" means that it has ended. */
+/** For `.catch` once the controller has responded before: a refused connection then means that it has exited. */
 export function requireStillRunning(error: unknown): never {
   throw error instanceof NotRunning ? new ControllerLost({ cause: error }) : error;
 }
 
-/** For `.catch`, where a controller may be replaced at any moment: undefined when there is none just now. */
+/** For `.catch` where the controller may be replaced at any moment. Returns undefined while there is none. */
 export function unlessGone(error: unknown): undefined {
   if (error instanceof NotRunning || error instanceof ControllerLost) return undefined;
   throw error;
 }
 
-/** How long an answer may take: to a question, and to a wish, of which ending everything is the longest; ms. */
+/** The timeouts of reads and of changes, in ms. Stopping the application is the slowest change. */
 const QUESTION_TIMEOUT = 10_000;
 const WISH_TIMEOUT = 120_000;
 const PACE = 80;
 
-/** Asks the controller that listens on the socket at `path`. Throws NotRunning, UserError or OperationError. */
+/** Returns a client for the socket at `path`. Its methods throw NotRunning, UserError or OperationError. */
 export function controlClient(path: string): MachineControl {
   // Every release responds with these types, or with fewer of their optional fields.
   const get = async <T>(target: string): Promise<T> =>
@@ -61,7 +61,10 @@ export function controlClient(path: string): MachineControl {
   };
 }
 
-/** Undefined for a controller before 0.3.0, which lacks the route. Throws as the client does. @param timeout in ms */
+/**
+ * Returns the controller's build, or undefined for a controller before 0.3.0, which lacks the route.
+ * @param timeout in ms
+ */
 export async function controllerBuild(path: string, timeout = QUESTION_TIMEOUT): Promise<Build | undefined> {
   const response = await exchange(path, { method: 'GET', path: '/version', timeout });
   return response.status === 404 ? undefined : (resultOf(response) as Build);
@@ -92,7 +95,7 @@ async function exchange(
 ): Promise<{ status: number; text: string }> {
   return new Promise((resolve, reject) => {
     const headers = body === undefined ? {} : { 'content-type': 'application/json' };
-    // A connection that was kept may be one that the controller closes just then, or of one that has ended.
+    // Connections are not reused, because the controller may close an idle one or be replaced between requests.
     const options = { socketPath, method, path, headers, timeout, agent: false };
     const call = request(options, (response) => {
       let text = '';

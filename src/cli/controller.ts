@@ -1,4 +1,4 @@
-/** `controller`: runs an application without a terminal, for `up --detach` and for supervisors. */
+/** `holdfast controller` runs an application without a terminal, for `up --detach` and for process supervisors. */
 import { basename, join } from 'node:path';
 import { OperationError } from '../base/errors.ts';
 import { loadApp, type AppLocation } from '../app/load.ts';
@@ -13,7 +13,10 @@ export interface ControllerOptions extends CommonOptions {
   readonly cluster?: boolean;
 }
 
-/** Runs until the application is ended by `down`, or by a signal to this process. */
+/**
+ * Runs until `down` or a signal stops the application.
+ * @returns the exit code
+ */
 export async function controller(options: ControllerOptions, context: VerbContext): Promise<number> {
   if (options.cluster === true) return (await import('./cluster-controller.ts')).clusterController(context);
   let { file, folder } = await loadApp(options.app, context.cwd);
@@ -35,7 +38,7 @@ export async function controller(options: ControllerOptions, context: VerbContex
   }
 }
 
-/** Undefined when another controller runs it. */
+/** Returns undefined when another controller holds the lock. */
 async function runIn({ file, folder }: AppLocation, context: VerbContext): Promise<Ending | undefined> {
   const running = await runApplication({ file, folder, state: stateFolder(folder), shell: context.env });
   if (running === undefined) return undefined;

@@ -12,11 +12,11 @@ import type { VerbContext } from './verb.ts';
 
 export interface DeployOptions extends FollowOptions {
   readonly createNamespace?: boolean;
-  /** Overrules what others have set in the App. */
+  /** Overrides fields that other field managers have set in the App. */
   readonly force?: boolean;
 }
 
-/** @returns 0 when everything is ready, 1 when it does not get there */
+/** @returns 0 when everything is ready, 1 when the rollout fails */
 export async function deploy(options: DeployOptions, context: VerbContext): Promise<number> {
   const cluster = await clusterOf(options, context);
   const { client, namespace } = cluster;

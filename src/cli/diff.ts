@@ -1,6 +1,6 @@
 /**
- * `diff`: what `deploy` would change in the App and, from that, in the objects that the controller makes of
- * it. Exit codes are those of diff(1): 0 no difference, 1 differences, 2 it could not be told.
+ * `holdfast diff` shows what `deploy` would change in the App and in the objects that are rendered from it. The exit
+ * codes are those of diff(1): 0 for no difference, 1 for differences, 2 for an error.
  */
 import { OperationError, UserError } from '../base/errors.ts';
 import { RESOURCE_TYPES } from '../kube/kube-object.ts';
@@ -24,7 +24,7 @@ export async function diff(options: CommonOptions, context: VerbContext): Promis
     return await compare(options, context);
   } catch (error) {
     if (!(error instanceof OperationError)) throw error;
-    // 1 would say that there are differences.
+    // Exit code 1 would mean that there are differences.
     throw new UserError(error.message, { cause: error });
   }
 }

@@ -19,10 +19,10 @@ import { painter, type Paint } from './render-status.ts';
 import { runningMismatch } from './running-version.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** How long a program may take to say its version; ms. */
+/** How long a program may take to print its version, in ms. */
 const VERSION_TIMEOUT = 10_000;
 
-/** @returns 0 when `up`, or `deploy` on a cluster, has all it needs, 1 otherwise */
+/** @returns 0 when `up`, or `deploy` on a cluster, has everything it needs, and 1 otherwise */
 export async function doctor(options: CommonOptions, context: VerbContext): Promise<number> {
   const findings =
     options.context === undefined
@@ -83,7 +83,7 @@ async function firstLine(path: string, argument: string): Promise<string> {
   return stdout.split('\n')[0]?.trim() ?? path;
 }
 
-/** About the application, when there is one here. */
+/** Checks the application, if there is one here. */
 async function appFindings(options: CommonOptions, context: VerbContext): Promise<Finding[]> {
   try {
     const { app, file, folder } = await loadApp(options.app, context.cwd);

@@ -9,7 +9,7 @@ import { print, printJson } from './output.ts';
 import { clientOf, findPlace, type Place } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 
-/** A controller that holds the lock but does not answer yet is asked again for so long; ms. */
+/** How long to wait for a controller that holds the lock but does not respond yet, in ms. */
 const CONTROLLER_TIMEOUT = 15_000;
 const RETRY_INTERVAL = 100;
 

@@ -1,7 +1,7 @@
-/** An error in words. Pure. */
+/** Formats an error for the terminal. Pure. */
 import { UserError } from '../base/errors.ts';
 
-/** The message and those of its causes, each once: some messages have the words of their cause already. */
+/** Joins the messages of an error and its causes, leaving out a cause that a message already quotes. */
 export function withCauses(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error instanceof UserError || error.cause === undefined) return error.message;

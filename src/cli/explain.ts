@@ -1,4 +1,4 @@
-/** `explain KEY`: which instance owns this user and why. */
+/** `holdfast explain KEY` shows which instance owns a user, and why. */
 import { counted, duration, printable } from '../base/format.ts';
 import type { Explanation } from '../routing/explain.ts';
 import { print, printJson } from './output.ts';
@@ -7,9 +7,9 @@ import { controlOf, requireRunning } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 
 export interface ExplainOptions extends CommonOptions {
-  /** Needed when more than one service keeps sessions. */
+  /** Required when more than one service is stateful. */
   readonly service?: string;
-  /** Instances that are added or removed. */
+  /** Hypothetical additions or removals of instances. */
   readonly if?: readonly string[];
 }
 
@@ -24,17 +24,17 @@ export async function explain(key: string, options: ExplainOptions, context: Ver
   return 0;
 }
 
-/** Nobody and what is not known are null in JSON. */
+/** JSON has `null` for a missing owner and for an unknown user count. */
 function ofWhatIf({ whatIf }: Explanation): object {
   if (whatIf === undefined) return {};
   const { owner = null, users = null } = whatIf;
   return { whatIf: { ...whatIf, owner, users } };
 }
 
-/** So many moves are told, the last ones, and each in which sessions were lost. */
+/** This many of the latest moves are shown, plus every move that lost sessions. */
 const MOVES_SHOWN = 5;
 
-/** @param now ms since the epoch */
+/** @param now in ms since the epoch */
 export function renderExplanation(found: Explanation, now: number, paint: Paint): string {
   const { whatIf } = found;
   return [

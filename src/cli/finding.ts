@@ -1,11 +1,11 @@
-/** What `doctor` has found. */
+/** The result of one `doctor` check. */
 export interface Finding {
   readonly check: string;
   readonly ok: boolean;
   /** It deserves attention, and does not fail the command. */
   readonly warning?: boolean;
   readonly found: string;
-  /** What to do about it. */
+  /** What to do about it, as a command where there is one. */
   readonly remedy?: string;
 }
 

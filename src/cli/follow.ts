@@ -1,4 +1,4 @@
-/** Shows how an application gets to where it is to be. */
+/** Polls the status and shows progress. */
 import { sleep } from '../base/sleep.ts';
 import type { Progress } from './progress.ts';
 import type { ShownStatus } from '../controller/control.ts';
@@ -7,11 +7,14 @@ export interface Following {
   readonly progress: Progress;
   readonly until: (status: ShownStatus) => boolean;
   readonly quit: AbortSignal;
-  /** How often it is looked; ms. */
+  /** The polling interval, in ms. */
   readonly pace: number;
 }
 
-/** Shows progress until it is decided; the last status, if there was one. */
+/**
+ * Shows progress until `until` holds or `quit` is aborted.
+ * @returns the last status, if there was one
+ */
 export async function follow(
   look: () => Promise<ShownStatus | undefined>,
   { progress, until, quit, pace }: Following,

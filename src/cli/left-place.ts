@@ -1,14 +1,17 @@
-/** Sees when the folder of a running application is moved or removed: what its controller then writes would be lost. */
+/**
+ * Detects that the folder of a running application was moved or removed, because the controller's writes would then be
+ * lost.
+ */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { sleep } from '../base/sleep.ts';
 import type { Lock } from '../platform/machine/lock.ts';
 import type { ApplicationPlace, Ending } from './application-place.ts';
 
-/** How often it is looked; ms. */
+/** The polling interval, in ms. */
 const INTERVAL = 250;
 
-/** Resolves once the lock is no longer where it was taken, or with undefined at the signal. */
+/** Resolves once the lock file is no longer where it was locked, or with undefined when the signal is aborted. */
 export async function leftPlace(
   { folder, state }: Pick<ApplicationPlace, 'folder' | 'state'>,
   lock: Lock,
@@ -18,7 +21,7 @@ export async function leftPlace(
   while (!signal.aborted) {
     const now = await lock.path();
     if (now === undefined)
-      // Of a lock alone that was removed another one is taken.
+      // If only the lock file was removed, a new controller starts in the same folder and takes a new lock.
       return existsSync(state.processes) ? { kind: 'moved', folder } : { kind: 'removed' };
     if (now !== taken) return { kind: 'moved', folder: dirname(dirname(now)) };
     await sleep(INTERVAL, signal, { ref: false });

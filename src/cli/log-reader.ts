@@ -1,13 +1,13 @@
-/** Reads the output of processes from their files, also while they write and while it is bounded. */
+/** Reads the log files of processes on this machine, while they are being written and truncated. */
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMissing } from '../base/files.ts';
 import { sleep } from '../base/sleep.ts';
 import { sizeOf } from '../platform/machine/log-file.ts';
 
-/** How often followed files are looked at; ms. */
+/** The polling interval for followed files, in ms. */
 const FOLLOW_INTERVAL = 150;
-/** The most that is read of one file at once; bytes. */
+/** At most this many bytes are read from a file at once. */
 const MOST_AT_ONCE = 1_048_576;
 
 export interface LogLine {
@@ -15,7 +15,7 @@ export interface LogLine {
   readonly text: string;
 }
 
-/** The ids that have a log: instances, `database`, `router`, `controller`. */
+/** Returns the ids that have a log file, such as instances, `database`, `router` and `controller`. */
 export async function logIds(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((error: unknown) => {
     if (isMissing(error)) return [];
@@ -27,7 +27,7 @@ export async function logIds(folder: string): Promise<string[]> {
     .sort();
 }
 
-/** The last `count` lines of one log. */
+/** Returns the last `count` lines of one log. */
 export async function lastLines(folder: string, id: string, count: number): Promise<LogLine[]> {
   const path = join(folder, `${id}.log`);
   const size = await sizeOf(path);
@@ -37,7 +37,7 @@ export async function lastLines(folder: string, id: string, count: number): Prom
   return lines.slice(-count).map((line) => ({ id, text: line }));
 }
 
-/** Calls `onLine` for each whole line that is written from now on to the logs that `wants` takes. */
+/** Calls `onLine` for each complete line that is written from now on to the logs that `wants` selects. */
 export async function followLogs(
   folder: string,
   wants: (id: string) => boolean,
@@ -69,7 +69,7 @@ async function readOn(
 ): Promise<Position> {
   const path = join(folder, `${id}.log`);
   const size = await sizeOf(path);
-  // A shorter file has been cut: what follows is new, and goes on no line from before.
+  // A shorter file has been truncated, so its content is new and does not continue a partial line.
   const isCut = size < before.offset;
   if (isCut && before.rest !== '') onLine({ id, text: before.rest });
   const { offset: from, rest: begun } = isCut ? { offset: 0, rest: '' } : before;

@@ -1,4 +1,4 @@
-/** Runs one verb: what it is given, and what becomes of its errors. */
+/** Runs the command in this process's arguments, and turns signals and errors into exit codes. */
 import { isAbsolute } from 'node:path';
 import { CommanderError } from 'commander';
 import { UserError } from '../base/errors.ts';
@@ -7,17 +7,17 @@ import { withCauses } from './error-text.ts';
 import { EXIT_FAILED, EXIT_USER } from './output.ts';
 import type { VerbContext } from './verb.ts';
 
-/** The first signal asks for the end, the second one hurries it. */
+/** The first signal requests an orderly stop, and the second one an immediate stop. */
 function interruptions(): Pick<VerbContext, 'interrupted' | 'hurried'> {
   const [interrupted, hurried] = [new AbortController(), new AbortController()];
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(signal, () => (interrupted.signal.aborted ? hurried : interrupted).abort());
-  // Whoever read this has gone (a closed pipe or terminal): like a Ctrl-C, and never a crash half-way.
+  // A closed pipe or terminal counts as Ctrl-C, so that a command never crashes halfway through.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => interrupted.abort());
   return { interrupted: interrupted.signal, hurried: hurried.signal };
 }
 
-/** Where the user stands; also in a folder that was removed, of which the shell still knows the name. */
+/** Returns the working directory. If it was removed, the shell's PWD still has its path. */
 function currentFolder(): string {
   try {
     return process.cwd();
@@ -28,7 +28,7 @@ function currentFolder(): string {
   }
 }
 
-/** Runs the verb of this process's arguments. @returns the exit code */
+/** @returns the exit code */
 export async function main(): Promise<number> {
   let code = 0;
   try {
@@ -46,7 +46,7 @@ export async function main(): Promise<number> {
   }
 }
 
-/** The one place where errors become words and exit codes. */
+/** This is the only place where errors become messages and exit codes. */
 function report(error: unknown): number {
   // Commander has printed its own message; its code 0 is --help and --version.
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USER;

@@ -1,13 +1,13 @@
-/** Printing: people get text, programs get JSON, each on a line of its own. */
+/** Exit codes and output: text for people, and one line of JSON for programs. */
 import type { ShownStatus } from '../controller/control.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** Exit codes: what failed although it was asked for correctly, and what the user can correct. */
+/** Exit code 1 is a failure of a valid request, and 2 is a mistake that the user can fix. */
 export const EXIT_FAILED = 1;
 export const EXIT_USER = 2;
-/** Of `controller`: another one runs the application already. */
+/** `controller` exits with this code when another controller already runs the application. */
 export const EXIT_TAKEN = 3;
-/** Of `migrate lint`: nothing is wrong as far as it could be tried, and not all could be. */
+/** `migrate lint` exits with this code when it found no error, but could not try every statement. */
 export const EXIT_UNTRIED = 3;
 
 export function print(context: VerbContext, text: string, to: 'stdout' | 'stderr' = 'stdout'): void {
@@ -22,7 +22,7 @@ export function printJson(context: VerbContext, value: unknown): void {
   context.stdout.write(`${JSON.stringify(value)}\n`);
 }
 
-/** What keeps an application from being ready, and where to look. */
+/** Lists what keeps an application from being ready, and the command to run next. */
 export function describeProblems(status: ShownStatus, options: CommonOptions = {}): string {
   const { problem = '' } = status;
   const others = status.waiting.filter(({ reason }) => !problem.includes(reason));
@@ -40,7 +40,7 @@ export function describeProblems(status: ShownStatus, options: CommonOptions = {
   ].join('\n');
 }
 
-/** The flags by which another verb acts on the same place: ` --context prod --namespace shop`; empty on a machine. */
+/** Returns the flags that point another command at the same target, such as ` --context prod --namespace shop`. */
 export function placeFlags({ context, namespace }: CommonOptions): string {
   if (context === undefined) return '';
   return ` --context ${context}${namespace === undefined ? '' : ` --namespace ${namespace}`}`;

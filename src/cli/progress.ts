@@ -1,6 +1,6 @@
 /**
- * Live progress: what each part waits for, how long it took, where it listens. On a terminal the lines
- * are drawn again in place; elsewhere each part is printed once it is there.
+ * Shows what each component is waiting for, how long it took and where it listens. On a terminal the lines are redrawn
+ * in place. Elsewhere each component is printed once, when it is ready.
  */
 import { duration } from '../base/format.ts';
 import { LivePicture } from './live-picture.ts';
@@ -83,8 +83,9 @@ export function partsOf(status: ShownStatus): PartProgress[] {
 }
 
 /**
- * Whether waiting longer will hardly change anything: all is ready, or each part (of `services`, when
- * given) is either done or failing, or something failed that all services wait for.
+ * Whether further waiting is unlikely to help: everything is ready, or each component is either done or failing, or
+ * something has failed that all services depend on.
+ * @param services limits the check to these
  */
 export function isDecided(status: ShownStatus, services?: readonly string[]): boolean {
   if (status.state !== 'failing') return status.state === 'ready';
@@ -96,7 +97,7 @@ export function isDecided(status: ShownStatus, services?: readonly string[]): bo
   return blocked || parts.every((part) => part.done || part.failed);
 }
 
-/** Migrations that run this long are reported, and again whenever their time has doubled; ms. */
+/** Migrations that run for this many ms are reported, and again each time the duration doubles. */
 const FIRST_REMINDER = 5_000;
 
 export class Progress {
@@ -104,12 +105,12 @@ export class Progress {
   readonly #paint: Paint;
   readonly #picture: LivePicture | undefined;
   readonly #begun = Date.now();
-  /** When each part was first seen done; ms since the epoch. */
+  /** When each component was first seen ready, in ms since the epoch. */
   readonly #doneAt = new Map<string, number>();
-  /** Failures may alternate, as those of an image do that can't be had. */
+  /** The failures that were already printed. They can alternate, as they do when an image cannot be pulled. */
   readonly #said = new Map<string, Set<string>>();
   #frame = 0;
-  /** How long the migrations have to run for the next reminder; ms. */
+  /** How long the migrations must have run for the next reminder, in ms. */
   #remindAfter = FIRST_REMINDER;
   #migratingSince: number | undefined;
 
@@ -119,7 +120,7 @@ export class Progress {
     this.#picture = stream.isTTY ? new LivePicture(stream) : undefined;
   }
 
-  /** Shows how things are now. */
+  /** Shows the current status. */
   show(status: ShownStatus | undefined): void {
     if (status === undefined) return;
     const parts = partsOf(status);
@@ -133,14 +134,14 @@ export class Progress {
     else for (const part of parts) this.#sayOnce(part);
   }
 
-  /** Says something that stays, above the picture. */
+  /** Prints a permanent line above the progress display. */
   note(text: string): void {
     const line = `  ${this.#paint('yellow', text)}`;
     if (this.#picture) this.#picture.leave(line);
     else this.#stream.write(`${line}\n`);
   }
 
-  /** Without a terminal nothing else shows a command that hangs, and a terminal cuts off the end of the line. */
+  /** Without a terminal nothing else would show a hanging command, and a terminal cuts off the end of the line. */
   #remindOfMigrations({ migrations, waiting }: ShownStatus): void {
     const reason = waiting.find(({ part }) => part === 'migrations')?.reason;
     if (migrations.state !== 'running' || reason === undefined) return;
@@ -160,12 +161,12 @@ export class Progress {
     return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', part.text)}`;
   }
 
-  /** Without a terminal: a part when it is done, and once for each failure. */
+  /** Without a terminal, prints a component once when it is ready and once for each distinct failure. */
   #sayOnce(part: PartProgress): void {
     const said = part.done ? 'done' : part.failed ? part.text : undefined;
     const before = this.#said.get(part.name) ?? new Set();
     if (said === undefined || before.has(said)) return;
-    // Whatever fails after it was done is news.
+    // The set is reset, so that a failure after the component was ready is printed again.
     this.#said.set(part.name, part.done ? new Set([said]) : before.add(said));
     this.#stream.write(`${this.#line(part)}\n`);
   }

@@ -69,7 +69,7 @@ async function change(
   return object;
 }
 
-/** Helm knows its own values only. */
+/** Helm knows only its own values, so its next upgrade would undo this change. */
 function warnOfHelm({ metadata }: AppObject, context: VerbContext): void {
   if (metadata.labels?.['app.kubernetes.io/managed-by'] !== 'Helm') return;
   const release = metadata.annotations?.['meta.helm.sh/release-name'] ?? metadata.name;

@@ -1,4 +1,4 @@
-/** The words for a plan. Pure. */
+/** Formats a plan. Pure. */
 import type { NamedPhasePlan } from '../controller/plan.ts';
 import { describeStep, partOf } from '../platform/step.ts';
 import type { Paint } from './render-status.ts';

@@ -1,4 +1,4 @@
-/** The words for a status: one line a part, aligned, the same live and at rest. Pure. */
+/** Formats a status, with one aligned line for each component and instance. Pure. */
 import { styleText } from 'node:util';
 import { defined } from '../base/defined.ts';
 import { needsOperator } from '../database/recovery/data-report.ts';
@@ -8,15 +8,15 @@ import type { ContractStatus } from '../controller/contract.ts';
 import type { InstanceStatus, ServiceStatus } from '../controller/status.ts';
 import type { ShownStatus } from '../controller/control.ts';
 
-/** Whether to colour; a format is one that `styleText` knows. */
+/** Applies a `styleText` format to a text. */
 export type Paint = (format: Parameters<typeof styleText>[0], text: string) => string;
 
-/** Colours where the stream shows them: a terminal, unless NO_COLOR says otherwise. */
+/** Returns a `Paint` that colours text only on a terminal, and respects NO_COLOR. */
 export function painter(stream: NodeJS.WriteStream): Paint {
   return (format, text) => styleText(format, text, { stream });
 }
 
-/** The whole application, for `status`. @param now ms since the epoch */
+/** @param now in ms since the epoch */
 export function renderStatus(status: ShownStatus, now: number, paint: Paint): string {
   const { database, migrations, ledger, router } = status;
   const lines = [
@@ -49,7 +49,7 @@ function renderRedundancy({ redundancy = [] }: ShownStatus, paint: Paint): strin
     : ['', ...redundancy.map((text) => paint('yellow', `warning: ${text}`))];
 }
 
-/** What keeps these parts is told beside them, but not what a migration that is at work waits for. */
+/** Lists the waits, except those of components whose problem is already shown on their own line. */
 function renderWaits({ migrations, waiting }: ShownStatus, paint: Paint): string[] {
   const toldAbove = [
     'database',
@@ -63,7 +63,7 @@ function renderWaits({ migrations, waiting }: ShownStatus, paint: Paint): string
   return waits.length === 0 ? [] : ['', 'waits for', ...waits];
 }
 
-/** One alone is the database itself. */
+/** A single member is already covered by the database's own line. */
 function renderMembers(members: NonNullable<ShownStatus['database']['members']>, paint: Paint): string[] {
   if (members.length < 2) return [];
   return members.map((member) => {
@@ -110,10 +110,10 @@ function renderLoss({ lost }: ServiceStatus, now: number): string[] {
       ];
 }
 
-/** So many changes are on their way at any moment while users are at work; it is no news. */
+/** Under load about this many changes are always being replicated, which is not worth a warning. */
 const PENDING_AT_WORK = 100;
 
-/** One line, when not every session is at two instances. */
+/** Returns a warning line when some sessions have no replica. */
 function renderCopies({ copies, instances }: ServiceStatus): string[] {
   if (copies === undefined) return [];
   const sessions = instances.reduce((sum, instance) => sum + (instance.sessions ?? 0), 0);
@@ -131,7 +131,7 @@ function renderCopies({ copies, instances }: ServiceStatus): string[] {
 interface InstanceView {
   readonly now: number;
   readonly paint: Paint;
-  /** Of the column of names. */
+  /** The width of the name column. */
   readonly width: number;
 }
 
@@ -159,7 +159,7 @@ function sessionWords({ sessions, pinned }: InstanceStatus): string | undefined 
   return sessions === undefined ? undefined : counted(sessions, 'session');
 }
 
-/** How many there are is not known where they come from an image. */
+/** The counts are unknown when the migrations come from an image. */
 function countsOf({ applied, pending }: ShownStatus['migrations']): string {
   return applied + pending === 0 ? '' : `${applied} applied, ${pending} pending`;
 }
@@ -180,7 +180,7 @@ function indent(text: string, by = 6): string {
   return text.trimEnd().replaceAll('\n', `\n${' '.repeat(by)}`);
 }
 
-/** A state in its colour: green is well, red needs somebody, yellow is on its way. */
+/** Colours a state: green is healthy, red needs attention, and yellow is in progress. */
 export function paintState(state: string, paint: Paint): string {
   if (['ready', 'applied', 'none'].includes(state)) return paint('green', state);
   return paint(['dead', 'failed', 'failing', 'held'].includes(state) ? 'red' : 'yellow', state);

@@ -1,6 +1,7 @@
 /**
- * Stops a controller that runs other code than this CLI, so that `up` can start its own. It gets SIGKILL: on any other signal a
- * controller stops the whole application, and it is built to be killed at any moment (docs/decisions/0060-upgrade-by-up.md).
+ * Stops a controller that runs different code from this CLI, so that `up` can start a new one. It is sent SIGKILL,
+ * because any other signal makes it stop the whole application, and it is designed to be killed at any moment
+ * (docs/decisions/0060-upgrade-by-up.md).
  */
 import { OperationError, UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
@@ -20,10 +21,10 @@ import { print } from './output.ts';
 import { shellValues } from './shell-values.ts';
 import type { VerbContext } from './verb.ts';
 
-/** How long migrations in progress are waited for, and how often they are polled; ms. */
+/** How long to wait for migrations in progress, and how often to poll them, in ms. */
 const MIGRATIONS_TIMEOUT = 60_000;
 const POLL = 200;
-/** How long the kernel may take to release the lock of a killed process; s. */
+/** How long the kernel may take to release the lock of a killed process, in seconds. */
 const RELEASE_TIMEOUT = 10;
 
 type Target = ApplicationPlace & { readonly app: App };
@@ -37,7 +38,8 @@ export async function stopOutdatedController(
   context: VerbContext,
 ): Promise<Record<string, string> | undefined> {
   const { app, state } = target;
-  // The process is identified before its version is asked, so a successor that another `up` has started is never killed.
+  // The process is identified before its version is requested, so a successor that another `up` has started is never
+  // killed.
   const old = holderOf(state.lock);
   const mismatch = await runningMismatch(state);
   if (mismatch === undefined) return undefined;
@@ -93,7 +95,10 @@ function requireReplaceable(
     );
 }
 
-/** SQL migrations run inside the controller, and a statement that is interrupted may need a person. A command outlives it. */
+/**
+ * SQL migrations run inside the controller, and an interrupted statement may need manual repair. A migration command
+ * survives the controller.
+ */
 async function untilNoMigration(
   { state }: Target,
   { found }: ControllerMismatch,

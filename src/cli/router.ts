@@ -1,11 +1,11 @@
-/** `router`: one router of an application on a cluster, in a pod of its own. */
+/** `holdfast router` is the main process of a router pod. */
 import { kubeWatch } from '../daemon/router/kube-watch.ts';
 import { routerSettings } from '../platform/kubernetes/objects/router-settings.ts';
 import { runRouter } from '../daemon/router/run-router.ts';
 import { print } from './output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** Runs until a signal ends it. It is told everything by its environment, see docs/kubernetes.md. */
+/** Runs until it is signalled. Its settings come from the environment. */
 export async function router(_options: CommonOptions, context: VerbContext): Promise<number> {
   const { interrupted, hurried, env } = context;
   const settings = routerSettings(env);

@@ -1,4 +1,4 @@
-/** `run`: one command with the environment of a service, such as the console of a framework. */
+/** `holdfast run` runs one command with a service's environment, such as a framework's console. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
@@ -15,11 +15,11 @@ import { warnOfOtherController } from './running-version.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
 export interface RunCommandOptions extends CommonOptions {
-  /** With the account that may change the schema. */
+  /** Uses the account that may change the schema. */
   readonly migrator?: boolean;
 }
 
-/** What a shell gives for a program that is not there. */
+/** The exit code that a shell uses for a missing program. */
 const NOT_FOUND = 127;
 
 /** @returns the exit code of the command */
@@ -38,7 +38,7 @@ export async function runCommand(
     throw new UserError(`which command? For example: holdfast run ${name} -- python manage.py shell`);
   const env = await environmentOf(app, service, { folder, options, context });
   const child = spawn(program, args, { cwd: folder, env, stdio: 'inherit' });
-  // The terminal signals the child as well; what is sent to this process alone is passed on.
+  // The terminal sends Ctrl-C to the child as well. Signals that reach only this process are forwarded.
   for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
   try {
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];

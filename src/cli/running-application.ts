@@ -1,6 +1,6 @@
 /**
- * The process that runs an application on this machine: controller, platform and control socket, wired
- * together. Used by `up` in the foreground and by `controller` behind `up --detach`.
+ * Wires up the process that runs an application on this machine: controller, platform and control socket. Both `up` in
+ * the foreground and the `controller` daemon use it.
  */
 import { loadApp } from '../app/load.ts';
 import type { MachineControl } from '../controller/control.ts';
@@ -19,27 +19,29 @@ import { openStateFolder } from '../platform/machine/open-state-folder.ts';
 import type { ApplicationPlace, Ending } from './application-place.ts';
 import { leftPlace } from './left-place.ts';
 
-/** How often it is worth asking how things are; ms. */
+/** The polling interval that clients should use, in ms. */
 const PACE = 80;
 
 export interface RunningApplication {
   status(): Status | undefined;
   onEvent(listener: (event: ControllerEvent) => void): () => void;
-  /** Ends everything; what it says on the way goes to `progress`. Aborting `hurry` ends it by force. */
+  /** Stops every process and reports each step to `progress`. Aborting `hurry` kills them. */
   end(progress: (text: string) => void, hurry: AbortSignal): Promise<void>;
-  /** Resolves when everything has been ended, by whomever, or the controller can't go on in this place. */
+  /** Resolves when the application has been stopped, or when its folder was moved or removed. */
   readonly ended: Promise<Ending>;
 }
 
-/** A machine's platform that this process alone drives, until it is released. */
+/** The machine platform of an application, locked for this process alone. */
 interface HeldMachine {
   readonly platform: MachinePlatform;
   readonly lock: Lock;
-  /** Lets go; what runs, runs on. */
+  /** Releases the lock. The application's processes keep running. */
   release(): Promise<void>;
 }
 
-/** Takes the application's lock and adopts what runs. Undefined when another process has the lock. */
+/**
+ * Takes the application's lock and adopts its running processes. Returns undefined when another process holds the lock.
+ */
 async function holdMachine(
   place: Pick<ApplicationPlace, 'folder' | 'state' | 'shell'>,
 ): Promise<HeldMachine | undefined> {
@@ -67,8 +69,9 @@ async function holdMachine(
 }
 
 /**
- * Becomes the controller of an application and starts to bring it up. Undefined when another process is
- * its controller. @throws UserError when the file or the machine does not allow it; then nothing was started.
+ * Becomes the controller of an application and starts bringing it up. Returns undefined when it already has a
+ * controller.
+ * @throws UserError when the file or the machine does not allow it, before anything has been started
  */
 export async function runApplication(place: ApplicationPlace): Promise<RunningApplication | undefined> {
   const { app } = await loadApp(place.file, place.folder);
@@ -79,7 +82,7 @@ export async function runApplication(place: ApplicationPlace): Promise<RunningAp
     await machine.platform.takeControl();
     const controller = new Controller(machine.platform, fileSettings(place.state));
     await controller.wishes.open();
-    // As in a running application, an `up` tries at once whatever failed before it.
+    // Every `up` retries earlier failures immediately, without their backoff.
     await machine.platform.tryAgain();
     await controller.want(app);
     return await start({ controller, machine, place });
@@ -89,7 +92,7 @@ export async function runApplication(place: ApplicationPlace): Promise<RunningAp
   }
 }
 
-/** What `up` would do now; starts nothing. Undefined when another process is the controller. */
+/** Returns what `up` would do now, without starting anything. Returns undefined when a controller holds the lock. */
 export async function planApplication(
   place: ApplicationPlace,
 ): Promise<readonly NamedPhasePlan[] | undefined> {
@@ -106,7 +109,7 @@ export async function planApplication(
   }
 }
 
-/** Ends what a controller left behind that runs no more. Undefined when a controller is at work. */
+/** Stops the processes that a dead controller has left behind. Returns undefined when a controller holds the lock. */
 export async function endLeftovers(
   place: Pick<ApplicationPlace, 'folder' | 'state' | 'shell'>,
   progress: (text: string) => void,
@@ -139,8 +142,8 @@ async function start({ controller, machine, place }: Parts): Promise<RunningAppl
         await running;
         await finish();
       } finally {
-        // Whatever could not be ended is left to the next `down`, which needs the lock. The socket's file
-        // goes before that: after it another controller may have one there.
+        // Anything that could not be stopped is left to the next `down`, which needs the lock. The socket file is
+        // removed before the lock is released, because afterwards it may belong to another controller.
         const closed = listener.close();
         await machine.release();
         haveEnded(closed.then(() => why));
@@ -160,7 +163,7 @@ async function start({ controller, machine, place }: Parts): Promise<RunningAppl
     status: () => controller.status(),
     onEvent: (listener) => controller.onEvent(listener),
     end,
-    // With the answer to whoever asked for the end.
+    // It resolves only after the client that requested the stop has got its response.
     ended,
   };
 }

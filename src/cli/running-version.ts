@@ -6,7 +6,10 @@ import { controllerBuild, ControllerLost, NotRunning } from './control-client.ts
 import { warn } from './output.ts';
 import type { VerbContext } from './verb.ts';
 
-/** Undefined when they are the same, or no controller runs. @throws OperationError when it does not respond */
+/**
+ * Returns undefined when the builds match or no controller is running.
+ * @throws OperationError when it does not respond
+ */
 export async function runningMismatch(
   state: StateFolder,
   timeout?: number,
@@ -20,7 +23,7 @@ export async function runningMismatch(
   }
 }
 
-/** A controller that hangs must not hold up commands that do without it, such as `logs`; ms. */
+/** A hanging controller must not delay commands that work without it, such as `logs`, in ms. */
 const WARNING_TIMEOUT = 2_000;
 const checked = new WeakSet<VerbContext>();
 

@@ -1,13 +1,18 @@
-/** A word for services that make their tables themselves, which their accounts may not do. */
+/**
+ * Recognises a service that fails because it creates its own tables, which its account may not do, and suggests a fix.
+ */
 import type { ShownStatus } from '../controller/control.ts';
 
-/** How far back the refusal may be: a trace may follow it. */
+/** This many lines are searched, because a stack trace may follow the error. */
 const LINES = 60;
-/** MariaDB's errors 1142 and 1370, and 1044. */
+/** These match MariaDB's errors 1142 and 1370, and 1044. */
 const REFUSAL = /\b[A-Z ]+ command denied to user '?holdfast-service-([a-z0-9-]+)/;
 const DATABASE_REFUSAL = /Access denied for user '?holdfast-service-([a-z0-9-]+)\S* to database/;
 
-/** Undefined when no failing instance has been refused. @param lastOutput of an instance, in lines */
+/**
+ * Returns undefined unless a failing instance has logged such an error.
+ * @param lastOutput returns an instance's last lines
+ */
 export async function schemaHint(
   { services }: Pick<ShownStatus, 'services'>,
   lastOutput: (id: string, lines: number) => Promise<readonly string[]>,

@@ -1,4 +1,4 @@
-/** `session check`: whether an instance, in any language, keeps to the hand-over protocol. */
+/** `holdfast session check` tests an instance, written in any language, against the handoff protocol. */
 import { readFile } from 'node:fs/promises';
 import { UserError } from '../base/errors.ts';
 import type { UserKey } from '../app/model.ts';
@@ -19,7 +19,7 @@ export interface SessionCheckOptions extends CommonOptions {
   readonly listen: string;
 }
 
-/** @returns 0 when every rule that was checked is kept, 1 when one is broken */
+/** @returns 0 when every checked rule holds, 1 when one is broken */
 export async function sessionCheck(
   url: string,
   options: SessionCheckOptions,
@@ -101,7 +101,7 @@ interface UserRequest {
   readonly user: string;
 }
 
-/** The request with the user's name where the service looks for it. */
+/** Builds a request with the user's key in the place where the service expects it. */
 function requestOf(url: URL, { method, source, user }: UserRequest): [string, RequestInit] {
   switch (source.kind) {
     case 'header':

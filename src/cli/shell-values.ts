@@ -1,4 +1,7 @@
-/** The variables that the file takes from the shell: the running controller has another shell than a verb. Pure. */
+/**
+ * Finds the variables that the file takes from the shell. A command sends them to the controller, whose environment may
+ * differ. Pure.
+ */
 import type { App } from '../app/model.ts';
 
 export function shellVariables(app: App): string[] {

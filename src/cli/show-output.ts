@@ -1,4 +1,6 @@
-/** What `up` shows once everything is up: the output of all parts with a prefix, and what happens to them. */
+/**
+ * Shows what `up` prints once the application is up: the prefixed output of all processes, and the controller's events.
+ */
 import { styleText } from 'node:util';
 import type { RunningApplication } from './running-application.ts';
 import { followLogs, type LogLine } from './log-reader.ts';
@@ -25,7 +27,7 @@ export async function showOutput(
   }
 }
 
-/** `login-1      | text`, each source in a colour of its own. */
+/** Formats a line as `login-1      | text`, with a stable colour for each source. */
 export function prefixed({ id, text }: LogLine, stream: NodeJS.WriteStream): string {
   const sum = Buffer.from(id).reduce((total, byte) => total + byte, 0);
   const colour = COLOURS[sum % COLOURS.length] ?? 'cyan';

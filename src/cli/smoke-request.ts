@@ -1,4 +1,4 @@
-/** Sends one request that shows that an application works. */
+/** Sends one smoke test request. */
 import type { SmokeRequest } from '../app/model.ts';
 import { sleep } from '../base/sleep.ts';
 
@@ -6,19 +6,19 @@ export interface SmokeResult {
   readonly method: string;
   readonly path: string;
   readonly ok: boolean;
-  /** What came: a status, or why nothing came. */
+  /** The response status, or the reason why there was no response. */
   readonly found: string;
-  /** The status of the right answer. */
+  /** The expected status. */
   readonly expected: number;
 }
 
-/** How long one answer may take, and the pause before the next try; ms. */
+/** The timeout of one attempt, and the pause before the next, in ms. */
 const ANSWER_TIMEOUT = 10_000;
 const PAUSE = 500;
-/** An application that is just being started says so. */
+/** The router responds with this status while the application is starting. */
 const UNAVAILABLE = 503;
 
-/** Tries again, until the signal is aborted, while nobody answers or the answer is an unwanted 503. */
+/** Retries until the signal is aborted, as long as there is no response or an unexpected 503. */
 export async function sendSmokeRequest(
   base: string,
   request: SmokeRequest,
@@ -56,13 +56,13 @@ async function send(base: string, request: SmokeRequest, signal: AbortSignal): P
     const { status } = response;
     return { ...about, ok: status === expected, found: String(status), mayPass: status === UNAVAILABLE };
   } catch (error) {
-    // What stopped the last try says less than what is missing.
+    // The abort error of the last attempt would say less than this.
     const found = signal.aborted ? 'no answer in time' : reasonOf(error);
     return { ...about, ok: false, found, mayPass: true };
   }
 }
 
-/** `fetch` tells what went wrong in the cause. */
+/** `fetch` reports the real error in `cause`. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { cause } = error;

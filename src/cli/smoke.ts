@@ -1,4 +1,4 @@
-/** `smoke`: sends the requests of the file, and checks that each gets the right answer. */
+/** `holdfast smoke` sends the file's smoke test requests and checks their responses. */
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
@@ -12,16 +12,16 @@ import { controlOf, requireRunning } from './verb-context.ts';
 import { type CommonOptions, type VerbContext } from './verb.ts';
 
 export interface SmokeOptions extends CommonOptions {
-  /** Where users reach the application; without it the one that runs on this machine. */
+  /** The application's URL. The default is that of the application on this machine. */
   readonly url?: string;
-  /** For how long it is tried while nobody answers, such as `30s`. */
+  /** How long to retry while there is no response, such as `30s`. */
   readonly timeout: string;
 }
 
-/** Instead of those of the file, as JSON. */
+/** This variable holds requests as JSON, which replace those in the file. */
 const REQUESTS = 'HOLDFAST_SMOKE';
 
-/** @returns 0 when each answer is the right one, 1 otherwise */
+/** @returns 0 when every response is as expected, 1 otherwise */
 export async function smoke(options: SmokeOptions, context: VerbContext): Promise<number> {
   const limit = AbortSignal.timeout(durationOf('--timeout', options.timeout));
   const requests = await requestsOf(options, context);

@@ -16,9 +16,9 @@ export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
 }
 
-/** How often `--watch` looks; ms. */
+/** The refresh interval of `--watch`, in ms. */
 const WATCH_INTERVAL = 1_000;
-/** How many lines of a failing instance's output are shown. */
+/** This many lines of a failing instance's output are shown. */
 const LAST_LINES = 5;
 
 /** @returns 0 when everything is ready, 1 otherwise */
@@ -78,7 +78,7 @@ async function watch(showing: Showing): Promise<number> {
   return 0;
 }
 
-/** The status, and the last output of what fails. */
+/** Formats the status, followed by the last output of everything that is failing. */
 async function pictureOf(found: ShownStatus, { watched, options, context }: Showing): Promise<string> {
   const paint = painter(context.stdout);
   const failing = found.services

@@ -39,7 +39,7 @@ import type { CommonOptions, VerbContext } from './verb.ts';
 export interface UpOptions extends CommonOptions {
   readonly detach?: boolean;
   readonly dryRun?: boolean;
-  /** Replaces all instances of a running application, once what is wanted is in force: they read their code when they start. */
+  /** Replaces all instances of a running application once the file is active, so that they load new code. */
   readonly restart?: boolean;
 }
 
@@ -47,11 +47,11 @@ interface Target extends ApplicationPlace {
   readonly app: App;
 }
 
-/** A controller makes little garbage: without a bound V8 lets its young generation grow to 50 MB. */
+/** Without this bound V8 grows the young generation to 50 MB, although a controller allocates little. */
 const CONTROLLER_FLAGS = ['--max-semi-space-size=2'];
-/** How often it is looked whether a controller answers; ms. */
+/** The polling interval for the controller, in ms. */
 const LOOK_INTERVAL = 80;
-/** How long a controller that has the lock may take to answer; ms. */
+/** How long a controller that holds the lock may take to respond, in ms. */
 const CONTROLLER_TIMEOUT = 15_000;
 /** Beyond the longest `health.start` of the file: how long `up --detach` waits until it reports; ms. */
 const DETACH_GRACE = 60_000;

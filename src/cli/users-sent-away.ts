@@ -1,10 +1,10 @@
-/** Who had to leave though the session was in use: seen by whoever follows how instances end. Pure. */
+/** Finds users whose live session was cut off by a drain timeout, by comparing two statuses. Pure. */
 import type { Status } from '../controller/status.ts';
 
 /**
- * Users by the instance whose drain time was over between two looks. Where sessions are handed over nobody has to leave:
- * somebody else has a copy.
- * @param now of the second look; ms since the epoch
+ * Returns the user count of each instance whose drain timed out between the two statuses. Services with handoff are
+ * left out, because their sessions have a replica.
+ * @param now the time of the second status, in ms since the epoch
  */
 export function usersSentAway(
   before: Status | undefined,

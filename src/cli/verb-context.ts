@@ -29,7 +29,7 @@ export async function findPlace({ app, namespace }: CommonOptions, { cwd }: Verb
   return { folder, state: stateFolder(folder) };
 }
 
-/** A folder that was removed is one, too, as long as something runs there. */
+/** A removed folder still counts while processes of the application are running. */
 async function folderOf(app: string | undefined, cwd: string): Promise<string> {
   try {
     return (await locateApp(app, cwd)).folder;
@@ -65,7 +65,7 @@ export function requireRunning(
   };
 }
 
-/** Why no controller answers, and what to do: what it started may run on without it. */
+/** Explains why no controller responds and what to do. Its processes may still be running. */
 export async function notRunning({ state }: Pick<Place, 'state'>): Promise<UserError> {
   const { survivors } = await import('../platform/machine/survivors.ts');
   const { refuseOrphans } = await import('../platform/machine/orphans.ts');

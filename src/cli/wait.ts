@@ -1,6 +1,6 @@
 /**
- * `wait`: until an App is ready at its current generation. Made for a Job of a Helm release; in a pod it needs
- * the right to get that one App and no other.
+ * `holdfast wait` waits until an App is ready at its current generation. It is meant for a Helm hook Job, and needs
+ * permission to get that one App only.
  */
 import { OperationError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
@@ -21,13 +21,13 @@ import { version } from '../base/own-build.ts';
 export interface WaitOptions extends CommonOptions {
   /** The name of the App. */
   readonly appResource: string;
-  /** Such as `10m`. */
+  /** A duration such as `10m`. */
   readonly timeout: string;
 }
 
-/** How often it is looked; ms. */
+/** The polling interval, in ms. */
 const PACE = 500;
-/** Rights that were given just now are not known to every API server at once; ms. */
+/** A new RBAC binding takes up to this many ms to reach every API server. */
 const RIGHTS_KNOWN = 60_000;
 
 /** @returns 0 when it is ready. @throws OperationError with the reason when it will not be, or not in time */
@@ -58,7 +58,7 @@ function done(options: WaitOptions, context: VerbContext): number {
 
 interface Patience {
   readonly quit: AbortSignal;
-  /** Aborted when a right that is missing is really missing. */
+  /** Aborted once a denied request can no longer be blamed on RBAC propagation. */
   readonly rightsKnown: AbortSignal;
 }
 

@@ -1,4 +1,4 @@
-/** The status of an application on a cluster whose controller is away: its App tells what the last one saw. Pure. */
+/** Corrects the stale status of an App whose controller is down, using the current state of its pods. Pure. */
 import { hostAndPort } from '../base/host-and-port.ts';
 import type { ShownStatus } from '../controller/control.ts';
 import type { InstanceStatus, ServiceStatus } from '../controller/status.ts';
@@ -8,7 +8,7 @@ import { holds, time, type Pod } from '../platform/kubernetes/observe/kinds.ts';
 const REASON =
   'nobody looks after this application: no controller is ready (holdfast doctor). Its pods are told as they are now, all else as it was last seen';
 
-/** @param pods those of the application, as they are now */
+/** @param pods the application's current pods */
 export function withoutController(status: ShownStatus, pods: readonly Pod[]): ShownStatus {
   const partOf = <T extends { readonly state: string }>(name: string, part: T): T =>
     part.state !== 'ready' || pods.some((pod) => nameOf(pod) === name && isReady(pod))

@@ -1,4 +1,4 @@
-/** `init` and `schema`: what helps to write a `holdfast.yaml`. */
+/** `holdfast init` and `schema` help to write a `holdfast.yaml`. */
 import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { errorCode, UserError } from '../base/errors.ts';
@@ -9,7 +9,7 @@ import { APP_FILE_NAME } from '../app/load.ts';
 import { print, printJson } from './output.ts';
 import type { CommonOptions, VerbContext } from './verb.ts';
 
-/** Writes a commented file for the folder it stands in; never over one that is there. */
+/** Writes a commented holdfast.yaml for the folder. It never overwrites an existing file. */
 export async function init({ app, json }: CommonOptions, context: VerbContext): Promise<number> {
   const folder = resolve(context.cwd, app ?? '.');
   const path = join(folder, APP_FILE_NAME);

@@ -1,7 +1,7 @@
 /**
- * What an application's status comes to in the terms of kstatus (sigs.k8s.io/cli-utils/pkg/kstatus), by
- * which Helm, Argo CD and `kubectl wait` know whether something is there. Each has a sentence that says
- * what is the case and, where somebody has to act, what to do. Pure.
+ * Derives an App's conditions in the terms of kstatus (sigs.k8s.io/cli-utils/pkg/kstatus), which Helm, Argo CD and
+ * `kubectl wait` use to decide whether a resource is ready. Each message says what is the case and, if a person must
+ * act, what to do. Pure.
  */
 import { needsOperator } from '../database/recovery/data-report.ts';
 import { isMismatchProblem } from '../database/server/data-record.ts';
@@ -10,10 +10,13 @@ import type { RoundResult } from './reconcile.ts';
 import { sideConditions } from './side-conditions.ts';
 import type { Status } from './status.ts';
 
-/** Longest message; the API server keeps up to 32 KiB. */
+/** The maximum length of a message. The API server accepts up to 32 KiB. */
 const LONGEST = 4_000;
 
-/** Of a round with or without a status. @param paused the controller leaves everything as it is */
+/**
+ * Returns the conditions for a reconciliation, which may have no status.
+ * @param paused whether the controller changes nothing
+ */
 export function conditionsOf(result: RoundResult, paused: boolean): StatusCondition[] {
   const { status, refused } = result;
   const stalled = stalledBy(result);
@@ -59,7 +62,7 @@ function unready(waits: string, paused: boolean): Words {
   return paused ? ['Paused', `paused: nothing is changed. ${waits}`] : ['Progressing', waits];
 }
 
-/** Something that waiting will not correct. */
+/** Returns the reason for a problem that waiting will not fix. */
 function stalledBy(result: RoundResult): Words | undefined {
   const { problem = '' } = result.status?.database ?? {};
   const isAboutData = isMismatchProblem(problem) || needsOperator(problem);

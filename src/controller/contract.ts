@@ -1,7 +1,9 @@
 /**
- * The contract of the release in force: what it takes away from the schema, once nobody needs it any more. Pure.
- * What always holds: it is applied only while every instance that runs is of the release in force, and as many are
- * ready as are wanted. An application is ready without it.
+ * Decides when the contract migrations of the active release may run. They remove the parts of the schema that only
+ * older versions need. Pure.
+ *
+ * Invariant: a contract starts only while every running instance belongs to the active release and the desired number
+ * of them is ready. An application is ready without its contract.
  */
 import { compareVersions } from '../migration/migration-set.ts';
 import { closedWayText } from '../migration/release-phase.ts';
@@ -28,7 +30,7 @@ export interface ContractFacts {
 const REMEDY =
   'Everything goes on as it is. Correct the file and deploy it, or try again: holdfast migrate run';
 
-/** Undefined where there is none, or whether there is one is not known yet. */
+/** Returns undefined when there is no contract, or when that is not known yet. */
 export function contractStatus(facts: ContractFacts): ContractStatus | undefined {
   const contract = contractInForce(facts);
   if (contract === undefined) return undefined;
@@ -54,14 +56,14 @@ export function contractStatus(facts: ContractFacts): ContractStatus | undefined
   }
 }
 
-/** What is known of the contract of exactly the files that are in force. */
+/** Returns the observed contract, provided that it belongs to the active set of migration files. */
 export function contractInForce({ desired, observed }: ContractFacts): ContractObservation | undefined {
   const { contract } = observed.migrations;
   const set = desired.inForce?.migrationSet;
   return set !== undefined && contract?.set === set ? contract : undefined;
 }
 
-/** Why the contract may not be applied now. */
+/** Returns the reason why the contract may not be applied now. */
 export function contractObstacle({ desired, observed }: ContractFacts): string | undefined {
   const { inForce, accepted } = desired;
   if (inForce === undefined) return 'waits until a version is in force';
@@ -71,17 +73,20 @@ export function contractObstacle({ desired, observed }: ContractFacts): string |
   const missing = inForce.app.services.flatMap(({ name }) => missingOf(name, inForce, { desired, observed }));
   if (missing.length > 0) return `waits until the release is finished: ${missing.join(', ')}`;
   if (observed.database.state !== 'ready') return 'waits for the database';
-  // Where releases are rolled back, that is over only once this one is accepted.
+  // On a platform with automatic rollback, the old version can come back until this release is accepted.
   if (observed.rollouts !== undefined && inForce !== accepted) return 'waits until the release is accepted';
   return undefined;
 }
 
-/** From then on it may take effect at any moment, also by a controller that has stood still since. So it is carried through. */
+/**
+ * Once a contract has begun it may take effect at any moment, even through a controller that has been paused since. It
+ * is therefore always completed.
+ */
 export function hasBegunContract({ inForce, contracting }: Desired): boolean {
   return contracting !== undefined && contracting === inForce?.migrationSet;
 }
 
-/** It runs, or may run, and was not made from what is in force. */
+/** Whether the instance is or may be running, with a revision other than the active one. */
 function isOlder({ state, mayRun, service, template }: InstanceObservation, inForce: Prepared): boolean {
   return (state !== 'dead' || mayRun === true) && inForce.templates[service] !== template;
 }
@@ -101,7 +106,10 @@ function missingOf(
   return ready >= wanted ? [] : [`${name} ${ready} of ${wanted} ready`];
 }
 
-/** Why an earlier version can't come back: the contract of the release in force has taken away what it needs. */
+/**
+ * Returns the reason why an earlier version cannot be deployed again: the active release's contract has removed what it
+ * needs.
+ */
 export function closedWay(wanted: Prepared, { desired, observed }: ContractFacts): string | undefined {
   const { inForce } = desired;
   const contract = contractInForce({ desired, observed });
@@ -111,7 +119,7 @@ export function closedWay(wanted: Prepared, { desired, observed }: ContractFacts
   return closedWayText(contract.files.join(', '));
 }
 
-/** What `plan` says of a contract that comes with a release. */
+/** Returns the note that a plan shows for a contract in the desired release. */
 export function announcedContract(wanted: Prepared, inForce: Prepared | undefined): Waiting[] {
   const { contract } = wanted;
   if (contract === undefined || inForce === undefined || contract === inForce.contract) return [];
@@ -120,8 +128,9 @@ export function announcedContract(wanted: Prepared, inForce: Prepared | undefine
 }
 
 /**
- * Why the next set of files has to wait: it may build on the contract of the release in force, which will come by
- * itself. A release that does not get ready, or whose contract failed, is not waited for: the next one may correct it.
+ * Returns the reason why the next set of migrations must wait: it may build on the active release's contract, which is
+ * still to come. It does not wait for a release that is failing or whose contract has failed, because it may be the
+ * fix.
  */
 export function waitsForContract(facts: ContractFacts): string | undefined {
   const { wanted, inForce } = facts.desired;

@@ -1,7 +1,7 @@
 /**
- * How a running application is driven: HTTP over a Unix socket that only its owner can open. The verbs
- * use it, and so may any other program of the same user. Answers are JSON; a failure is
- * `{error, kind}` with kind `user` (400) or `operation` (500).
+ * The controller's API: HTTP on a Unix socket that only its owner can open. The CLI uses it, and so may any other
+ * program of the same user. Responses are JSON. An error is `{error, kind}`, where kind is `user` (400) or `operation`
+ * (500).
  */
 import { existsSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
@@ -18,7 +18,7 @@ const applyBody = z.object({ shell: z.record(z.string(), z.string()) });
 const scaleBody = z.object({ counts: z.record(z.string(), z.int()) });
 const restartBody = z.object({ service: z.string() });
 
-/** The API as a Hono application; testable without a socket. */
+/** Returns the API as a Hono application, which can be tested without a socket. */
 export function controlApi(control: MachineControl): Hono {
   const api = new Hono();
   const build = ownBuild();
@@ -57,16 +57,16 @@ export function controlApi(control: MachineControl): Hono {
 }
 
 export interface ControlListener {
-  /** Takes nobody new; resolves when those who were being answered have their answers. */
+  /** Stops accepting connections, and resolves when the requests in flight have been answered. */
   close(): Promise<void>;
 }
 
-/** How often it is looked whether the socket's file is still there; ms. */
+/** How often to check that the socket file still exists, in ms. */
 const LOOK_INTERVAL = 1_000;
 
 /**
- * Listens on the socket, replacing one that a killed controller left, and again when somebody removes its
- * file: without it nobody could end the application. The caller holds the lock.
+ * Listens on the socket, replacing a file that a killed controller has left. It listens again if the file is removed,
+ * because the application could not be stopped without it. The caller must hold the lock.
  */
 export async function listenForControl(path: string, control: MachineControl): Promise<ControlListener> {
   const server = createAdaptorServer({ fetch: controlApi(control).fetch }) as Server;
@@ -88,7 +88,7 @@ export async function listenForControl(path: string, control: MachineControl): P
   };
 }
 
-/** The socket is for its owner only; until it has its mode the folder, 0700, sees to that. */
+/** Restricts the socket to its owner. Until the chmod, the folder's mode 0700 protects it. */
 async function listen(server: Server, path: string): Promise<void> {
   await rm(path, { force: true });
   await new Promise<void>((resolve, reject) => {

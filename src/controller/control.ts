@@ -1,37 +1,43 @@
-/** What can be asked of an application that runs, and of it alone: by the verbs, by a page, by other programs. */
+/** The operations that a running application's controller offers, on both platforms. */
 import type { Explanation, UserQuestion } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
 import type { Status } from './status.ts';
 
-/** A status and, on a cluster, what stands in the way of everything and has to be corrected by somebody. */
+/**
+ * A status as a client reports it. On a cluster, `problem` is the message of the `Stalled` condition, which a person
+ * must fix.
+ */
 export interface ShownStatus extends Status {
   readonly problem?: string;
 }
 
-/** `full`: with what is known only when it is asked for, such as how many users are pinned where. */
+/** `full` adds figures that are expensive to collect, such as the number of sticky sessions per instance. */
 export type Detail = 'brief' | 'full';
 
-/** On a machine or on a cluster. A change resolves with the first status that knows of it; undefined while it just starts. */
+/** A change resolves with the first status that reflects it. A status is undefined while the controller is starting. */
 export interface ApplicationControl {
-  /** How often it is worth asking how things are; ms. */
+  /** The polling interval that suits this platform, in ms. */
   readonly pace: number;
   status(detail?: Detail): Promise<ShownStatus | undefined>;
-  /** Who owns this user and why. */
+  /** Explains which instance owns a user, and why. */
   explain(question: UserQuestion): Promise<Explanation>;
-  /** Sets numbers of instances, by service. */
+  /** Sets instance counts, by service. */
   scale(counts: Readonly<Record<string, number>>): Promise<ShownStatus | undefined>;
   /** Replaces every instance of a service. */
   restart(service: string): Promise<ShownStatus | undefined>;
-  /** Tries held migrations again. */
+  /** Retries migrations that have failed. */
   migrate(): Promise<ShownStatus | undefined>;
 }
 
-/** Where the file lies beside what runs. `shell` has the variables that the file takes from the caller's shell. */
+/**
+ * The further operations on a machine, where the controller reads the file itself. `shell` holds the file's `from`
+ * values.
+ */
 export interface MachineControl extends ApplicationControl {
-  /** Reads the file again. */
+  /** Reloads the file. */
   apply(shell: Readonly<Record<string, string>>): Promise<ShownStatus | undefined>;
-  /** What `apply` would do now. */
+  /** Returns what `apply` would do now. */
   preview(shell: Readonly<Record<string, string>>): Promise<readonly NamedPhasePlan[]>;
-  /** Ends everything; resolves when nothing runs any more. */
+  /** Stops the application, and resolves when no process is left. */
   end(): Promise<void>;
 }

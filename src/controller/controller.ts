@@ -1,6 +1,6 @@
 /**
- * The controller of a machine works in rounds: it observes, plans, and begins the steps that are due. A round depends only
- * on what it observes, so the controller can be killed at any moment and started again. The settings and the platform keep
+ * The reconcile loop on a machine: it observes, plans, and starts the steps that are due. A reconciliation depends only
+ * on what it observes, so the controller can be killed and restarted at any moment. The settings and the platform store
  * everything that the next controller needs.
  */
 import { messageOf, UserError } from '../base/errors.ts';
@@ -28,10 +28,10 @@ import { planRound } from './round.ts';
 import { statusOf, withPins, type Status } from './status.ts';
 import { Wishes, type MachineDesired } from './wishes.ts';
 
-/** The longest pause between two rounds while things change, and at rest; ms. */
+/** The longest pause between two reconciliations, during a change and at rest, in ms. */
 const BUSY_INTERVAL = 100;
 const IDLE_INTERVAL = 2_000;
-/** How long after the last change rounds stay frequent; ms. */
+/** How long the loop stays fast after the last event, in ms. */
 const BUSY_FOR = 5_000;
 
 export class Controller<P extends Prepared> {
@@ -54,7 +54,10 @@ export class Controller<P extends Prepared> {
     this.wishes = new Wishes(platform, store, () => this.#pause.end());
   }
 
-  /** Makes an application the wanted one. @throws UserError when that is not possible; then nothing changes. */
+  /**
+   * Sets the desired version.
+   * @throws UserError when it is not acceptable, in which case nothing changes
+   */
   async want(app: App): Promise<void> {
     await this.wishes.want(app, (wanted) => {
       const [desired, observed] = [this.wishes.desired, this.#observed];
@@ -63,7 +66,10 @@ export class Controller<P extends Prepared> {
     });
   }
 
-  /** Who owns this user and why. @throws UserError for a service that keeps no sessions. */
+  /**
+   * Explains which instance owns a user.
+   * @throws UserError for a stateless service
+   */
   async explain(question: UserQuestion): Promise<Explanation> {
     const { app } = this.wishes;
     return explainedUser(question, { app, platform: this.#platform, observed: this.#observed });
@@ -78,7 +84,7 @@ export class Controller<P extends Prepared> {
     return statusOf({ desired, observed: this.#observed, phases: this.#phases, tables, history, atWork });
   }
 
-  /** The status with the number of pinned users. This is slower, because the router reads all pins to count them. */
+  /** Returns the status with sticky session counts. This is slower, because the router reads its whole stick table. */
   async fullStatus(): Promise<Status | undefined> {
     const status = this.status();
     if (status?.router.state !== 'ready') return status;
@@ -87,7 +93,7 @@ export class Controller<P extends Prepared> {
     return withPins(status, Object.fromEntries(await Promise.all(counts)));
   }
 
-  /** Pinned users by instance; empty while the router does not answer. */
+  /** Returns the sticky sessions by instance, or nothing while the router does not respond. */
   async #usersOf(service: string): Promise<Readonly<Record<string, number>>> {
     return this.#platform.pinsOf(service).catch(() => ({}));
   }
@@ -97,22 +103,24 @@ export class Controller<P extends Prepared> {
     return () => this.#listeners.delete(listener);
   }
 
-  /** The first steps that an application would need now. Nothing is carried out. */
+  /** Returns the first steps that this version would need, without carrying them out. */
   async preview(app: App): Promise<readonly NamedPhasePlan[]> {
     const desired = this.wishes.desiredWith(await this.wishes.prepare(app));
-    // An observation for another application would disturb a controller that is at work, so its last one is used.
+    // Observing for another version would disturb a running controller, so its last observation is used.
     const observed = this.#observed ?? (await this.#platform.observe(desired.wanted, desired.inForce));
     return firstSteps({ desired, observed, tables: this.#platform.tables() });
   }
 
-  /** Resolves once a round that begins after this call has planned, so that `status` shows the last change. */
+  /**
+   * Resolves once a reconciliation that starts after this call has planned, so that `status` reflects the last change.
+   */
   async nextRound(): Promise<void> {
     const done = new Promise<void>((resolve) => this.#roundWaiters.push(resolve));
     this.#pause.end();
     await done;
   }
 
-  /** Works until `signal` is aborted; then waits for the steps under way. */
+  /** Reconciles until `signal` is aborted, and then waits for the steps in progress. */
   async run(signal: AbortSignal): Promise<void> {
     const wakeUp = (): void => this.#pause.end();
     const forget = this.#platform.onChange(wakeUp);
@@ -132,7 +140,7 @@ export class Controller<P extends Prepared> {
     const waiters = this.#roundWaiters.splice(0);
     this.#atWork.observe();
     try {
-      // The user may change a wish during the round. The steps are for the wish that they were planned for.
+      // The desired state can change during the reconciliation. Steps must use the one that they were planned for.
       const { desired } = this.wishes;
       if (desired !== undefined) await this.#planAndBegin(desired);
     } catch (error) {
@@ -158,14 +166,14 @@ export class Controller<P extends Prepared> {
       else this.#begin(step, desired);
   }
 
-  /** The round does not wait for this, because a new file may be being prepared, which takes a while. */
+  /** The reconciliation does not wait for this, because it may be queued behind the slow preparation of a new file. */
   #scale(step: ScaleStep): void {
     const { service, count } = step;
     this.#emit(service, 'step', describeStep(step));
     void this.wishes.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
   }
 
-  /** Starts a step, unless one of the same part is under way or has just failed. */
+  /** Starts a step, unless the same component has one in progress or has just failed one. */
   #begin(step: AdmitStep | MachineStep, { wanted, inForce }: MachineDesired<P>): void {
     const part = partOf(step);
     if (!this.#atWork.mayBegin(part)) return;

@@ -1,19 +1,19 @@
 /**
- * What the user wants right now: the file, what is in force of it, and what was asked for by hand.
- * An application is in force once its migrations are applied; until then what was in force before
- * goes on, so a failing migration holds back new instances and leaves the old ones alone.
+ * The desired state: the desired version, the active version, and manual overrides. A version becomes active once its
+ * migrations are applied. Until then the previous one stays active, so a failing migration holds back new instances and
+ * leaves the old ones alone.
  */
 import type { Prepared } from '../platform/platform.ts';
 
 export interface Desired {
   readonly wanted: Prepared;
   readonly inForce?: Prepared;
-  /** What everything was last ready with; kept on platforms that roll a release back. */
+  /** The last known good version. Only platforms with automatic rollback keep it. */
   readonly accepted?: Prepared;
-  /** Why what is wanted was rolled back; it does not come into force again before it changes. */
+  /** Why the desired version was rolled back. It is not activated again until it changes. */
   readonly refused?: string;
   /** The set of migrations whose contract has begun. */
   readonly contracting?: string;
-  /** Instances asked for by `scale`, by service. */
+  /** The instance counts that `scale` has set, by service. */
   readonly scale: Readonly<Record<string, number>>;
 }

@@ -1,17 +1,17 @@
-/** What happened, in words: for the terminal, `up --detach` and the dashboard. */
+/** Events of the controller on a machine, for the terminal and the controller's log. */
 import { hostAndPort } from '../base/host-and-port.ts';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
 
 export interface ControllerEvent {
-  /** Milliseconds since the epoch. */
+  /** The time in ms since the epoch. */
   readonly at: number;
-  /** Instance id, service, `database`, `migrations`, `router` or `application`. */
+  /** An instance, a service, a component, or `application`. */
   readonly part: string;
   readonly kind: 'step' | 'state' | 'problem';
   readonly text: string;
 }
 
-/** What changed between two observations. Pure. */
+/** Returns the state changes between two observations. Pure. */
 export function changesBetween(before: Observation | undefined, after: Observation): ControllerEvent[] {
   const state = (part: string, kind: ControllerEvent['kind'], text: string): ControllerEvent => ({
     at: after.now,

@@ -1,4 +1,4 @@
-/** Who owns a user and why, from what is known of the running application. */
+/** Answers `explain` on a machine, from the owner table and the router's sticky sessions. */
 import type { App } from '../app/model.ts';
 import type { Observation } from '../platform/observation.ts';
 import type { Platform, Prepared } from '../platform/platform.ts';
@@ -18,7 +18,7 @@ export interface Known<P extends Prepared> {
   readonly observed: Observation | undefined;
 }
 
-/** @throws UserError for a service that keeps no sessions, or has no owners yet */
+/** @throws UserError for a stateless service, or one that has no owner table yet */
 export async function explainedUser<P extends Prepared>(
   { service, key, changes }: UserQuestion,
   { app, platform, observed }: Known<P>,
@@ -37,7 +37,7 @@ export async function explainedUser<P extends Prepared>(
   });
 }
 
-/** By instance, as those that hand sessions over say themselves. */
+/** Returns the session counts by instance, as instances with handoff report them. */
 function sessionsOf(service: string, observed: Observation | undefined): Readonly<Record<string, number>> {
   const own = observed?.instances.filter((instance) => instance.service === service) ?? [];
   const known = own.flatMap(({ id, session }) =>

@@ -1,7 +1,9 @@
 import type { App } from '../app/model.ts';
 import type { Settings } from '../platform/platform.ts';
 
-/** Numbers of instances asked for by hand, by service: each holds until the file changes its mind about that service. */
+/**
+ * Returns the manual instance counts that still apply. An override lasts until the file changes that service's bounds.
+ */
 export function keptScale({ inForce, scale }: Settings, app: App): Settings['scale'] {
   const before = new Map(inForce?.services.map(({ name, instances }) => [name, instances]));
   const after = new Map(app.services.map(({ name, instances }) => [name, instances]));

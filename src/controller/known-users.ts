@@ -1,13 +1,15 @@
-/** How many users the instances have of services that are to have fewer: those with the fewest users go. */
+/**
+ * Adds user counts to the instances of services that are scaling down, so that those with the fewest users are removed.
+ */
 import type { Service } from '../app/model.ts';
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import type { Desired } from './desired.ts';
 
-/** By instance. */
+/** Returns the user counts of a service, by instance. */
 export type CountUsers = (service: string) => Promise<Readonly<Record<string, number>>>;
 
-/** To count the users that a router keeps takes it a while, so it is asked only when the answer decides something. */
+/** Counting sticky sessions is slow, so the router is queried only when the result decides something. */
 export async function withUsers(
   observed: Observation,
   { inForce, scale }: Desired,

@@ -1,4 +1,4 @@
-/** Has the numbers of instances follow the load that is observed, as far as the file says so. */
+/** Scales services by their observed load. It keeps the autoscaler's memory between reconciliations. */
 import type { Observation } from '../platform/observation.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import type { Advice } from '../scaling/load.ts';
@@ -8,7 +8,7 @@ import type { Desired } from './desired.ts';
 export class LoadScaling {
   #memory: ScalerMemory = { needs: {} };
 
-  /** By service: numbers that are to change. */
+  /** Returns the counts that should change, by service. */
   follow(desired: Desired, { load, instances }: Observation): Readonly<Record<string, Advice>> {
     const { inForce } = desired;
     if (load === undefined || inForce === undefined) return {};

@@ -1,10 +1,10 @@
-/** The parts of an application that have a step under way: one at a time each, and a pause after one that has failed. */
+/** Tracks the steps in progress. Each component runs one step at a time, and pauses after a failed one. */
 
-/** Pause before a step that failed is tried again; ms. */
+/** The pause before a failed step is retried, in ms. */
 const RETRY_AFTER = 1_000;
 
 export interface WorkListener {
-  /** The part is at work until this resolves. */
+  /** The component counts as busy until this resolves. */
   failed(part: string, error: unknown): Promise<void>;
   ended(): void;
 }
@@ -12,9 +12,11 @@ export interface WorkListener {
 export class PartsAtWork {
   readonly #listener: WorkListener;
   readonly #underWay = new Map<string, Promise<void>>();
-  /** When a part whose step failed may be tried again; ms since the epoch. */
+  /** The earliest retry of each component whose step has failed, in ms since the epoch. */
   readonly #notBefore = new Map<string, number>();
-  /** Their steps ended after the last observation began, which may show them as they were before. */
+  /**
+   * Components whose step ended after the last observation began. That observation may still show their earlier state.
+   */
   readonly #unobserved = new Set<string>();
 
   constructor(listener: WorkListener) {
@@ -25,7 +27,7 @@ export class PartsAtWork {
     return [...this.#underWay.keys()];
   }
 
-  /** An observation begins, which shows what every step has done that has ended by now. */
+  /** Marks the start of an observation, which will reflect every step that has ended by now. */
   observe(): void {
     this.#unobserved.clear();
   }
@@ -39,7 +41,7 @@ export class PartsAtWork {
     this.#underWay.set(part, this.#carryOut(part, step));
   }
 
-  /** Resolves when every step that is under way has ended. */
+  /** Resolves when every step in progress has ended. */
   async rest(): Promise<void> {
     await Promise.allSettled(this.#underWay.values());
   }

@@ -1,4 +1,7 @@
-/** The pause between two rounds. Whoever ends it before it has begun is not forgotten: then there is none. */
+/**
+ * The interruptible pause between two reconciliations. Calling `end` before `take` skips the next pause, so no wake-up
+ * is lost.
+ */
 export class Pause {
   #end: (() => void) | undefined;
   #isOver = false;
@@ -8,7 +11,7 @@ export class Pause {
     this.#end?.();
   }
 
-  /** Resolves after so many ms, or when somebody ends it. */
+  /** Resolves after `ms`, or when `end` is called. */
   async take(ms: number): Promise<void> {
     await new Promise<void>((resolve) => {
       if (this.#isOver) return resolve();

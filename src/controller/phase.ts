@@ -1,4 +1,4 @@
-/** What a phase of the plan is given and what it gives. */
+/** The input and the output of a planning phase. */
 import type { Observation } from '../platform/observation.ts';
 import type { Step } from '../platform/step.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
@@ -7,7 +7,7 @@ import type { Desired } from './desired.ts';
 export interface PhaseInput {
   readonly desired: Desired;
   readonly observed: Observation;
-  /** Owner tables as last published, by service. */
+  /** The owner tables that were last published, by service. */
   readonly tables: Readonly<Record<string, OwnerTable>>;
 }
 
@@ -16,7 +16,7 @@ export interface Waiting {
   readonly reason: string;
 }
 
-/** @typeParam S the steps that this phase may have */
+/** @typeParam S the kinds of step that this phase may return */
 export interface PhasePlan<S extends Step = Step> {
   readonly steps: readonly S[];
   readonly waiting: readonly Waiting[];

@@ -1,10 +1,10 @@
 /**
- * Planning: from what is wanted and what is seen to the steps that are due, in named phases. Pure. A phase
- * that has to wait says for what; later phases plan all the same where they do not depend on it, so one
- * broken part never stops another.
+ * Planning turns the desired state and an observation into the steps that are due, in named phases. Pure. A phase that
+ * has to wait says why. Later phases are still planned where they do not depend on it, so one broken component never
+ * blocks another.
  *
- * Machine and cluster share the order, what comes into force when, and who owns which users. They differ
- * in who starts and ends instances: here on a machine, Kubernetes on a cluster, where the plan is about
+ * Both platforms share the order of the phases, the activation of versions, and the owner tables. They differ in who
+ * starts and stops instances: Holdfast does on a machine, and Kubernetes does on a cluster, where the plan consists of
  * objects.
  */
 import type { AdmitStep, ClusterStep, MachineStep, ReleaseStep, Step } from '../platform/step.ts';
@@ -30,7 +30,7 @@ export interface Phase<S extends Step> {
   readonly plan: (input: PhaseInput) => PhasePlan<S>;
 }
 
-/** Where Holdfast itself starts and ends every process. */
+/** The phases on a machine, where Holdfast starts and stops every process. */
 export const MACHINE_PHASES: readonly Phase<AdmitStep | MachineStep>[] = [
   { name: 'database', plan: planDatabase },
   { name: 'migrations', plan: planMigrations },
@@ -40,7 +40,7 @@ export const MACHINE_PHASES: readonly Phase<AdmitStep | MachineStep>[] = [
   { name: 'contract', plan: planContract },
 ];
 
-/** Where Kubernetes does. */
+/** The phases on a cluster, where Kubernetes starts and stops the pods. */
 export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
   { name: 'database', plan: planClusterDatabase },
   { name: 'migrations', plan: planMigrations },
@@ -51,12 +51,12 @@ export const CLUSTER_PHASES: readonly Phase<ReleaseStep | ClusterStep>[] = [
   { name: 'contract', plan: planContract },
 ];
 
-/** The plan for one round. With no step and nothing waited for, everything is as wanted. */
+/** Plans one reconciliation. A plan without steps and waits means that the desired state is reached. */
 export function plan<S extends Step>(phases: readonly Phase<S>[], input: PhaseInput): NamedPhasePlan<S>[] {
   return phases.map((phase) => ({ name: phase.name, ...phase.plan(input) }));
 }
 
-/** Nothing to wait for and nothing to do, but for a contract, without which everything is as wanted. */
+/** Whether there is nothing to do or wait for, apart from a contract, which readiness does not depend on. */
 export function isSettled(phases: readonly PhasePlan[]): boolean {
   return phases.every(
     ({ steps, waiting }) => steps.every(({ kind }) => kind === 'contract') && waiting.length === 0,

@@ -1,6 +1,6 @@
 /**
- * Runs one round for one application of a cluster, and carries its steps out one after the other. It uses only what is stored
- * in the cluster, so it can end anywhere, and any controller can repeat it. Without a change it does nothing.
+ * Reconciles one application on a cluster, carrying out its steps in order. It uses only what is stored in the cluster,
+ * so it can be interrupted anywhere and repeated by any controller. When nothing has changed it writes nothing.
  */
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
@@ -25,58 +25,61 @@ import type { SideFacts } from './side-conditions.ts';
 import { statusOf, type Status } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
 
-/** What a round needs of the place where the application runs. */
+/** What a reconciliation needs from the cluster. */
 export interface RoundPlatform<P extends Prepared> {
-  /** @throws UserError for what the application names and the place lacks */
+  /** @throws UserError when the application refers to something that the cluster lacks */
   prepare(app: App): P;
   observe(wanted: P, inForce: P | undefined): Promise<Observation>;
-  /** Makes sure that what is wanted and in force is still what the round began with. @throws when it is not */
+  /**
+   * Confirms that the desired and active versions are still those that the plan was made for.
+   * @throws when they are not
+   */
   confirm(): Promise<void>;
   apply(step: ClusterStep, wanted: P, inForce: P | undefined): Promise<void>;
   tables(): Readonly<Record<string, OwnerTable>>;
-  /** What became of a service's table, the last change first. */
+  /** Returns the changes of a service's owner table, newest first. */
   history(service: string): readonly TableChange[];
 }
 
 export interface RoundInput<P extends Prepared> {
   readonly platform: RoundPlatform<P>;
   readonly store: SettingsStore;
-  /** What the user wants, or why it can't be used. */
+  /** The desired version, or the reason why the spec is invalid. */
   readonly wanted: App | UserError;
-  /** Kept from round to round. */
+  /** It is kept between reconciliations. */
   readonly scaling: LoadScaling;
-  /** Asked before each step: whether it may still be taken. */
+  /** Checked before each step. It is false once this controller no longer leads. */
   readonly mayAct: () => boolean;
-  /** Hears of each step before it is carried out. */
+  /** Called before each step. */
   readonly tell: (step: ReleaseStep | ClusterStep) => void;
-  /** Hears of each step that was carried out, also in a round that fails after it. */
+  /** Called after each completed step, even if the reconciliation fails later. */
   readonly done: (step: ReleaseStep | ClusterStep) => void;
 }
 
 export interface RoundResult extends SideFacts {
-  /** Undefined when there is nothing that could be brought about. */
+  /** Undefined when there is no usable version at all. */
   readonly status?: Status;
-  /** Why what is wanted can't be used; what was in force goes on. */
+  /** Why the desired version cannot be used. The active version keeps running. */
   readonly problem?: string;
-  /** That is only because a Secret of the user's is missing or lacks something. */
+  /** The only cause of `problem` is a missing or incomplete Secret of the user's. */
   readonly lacksSecret?: boolean;
-  /** Why what is wanted was rolled back. */
+  /** Why the desired version was rolled back. */
   readonly refused?: string;
-  /** Services that have not got ready for as long as they may take, and nothing to fall back on. */
+  /** Services that did not become ready in time, with no version to roll back to. */
   readonly stuck?: string;
   /** Instances that have been unready for too long, with their causes. */
   readonly unready?: string;
-  /** What the platform refused to do; everything else was done. */
+  /** What the API server has denied. All other steps were carried out. */
   readonly denied?: string;
-  /** An instance leaves, and who is still there changes without a word. */
+  /** An instance is draining, and no watch reports its remaining users. */
   readonly leaving: boolean;
-  /** Numbers of instances follow a load of which nothing tells. */
+  /** Instance counts follow the load, which no watch reports. */
   readonly followsLoad?: true;
-  /** Nothing is due but that routers take up what is published, of which nothing tells. */
+  /** Only the routers have yet to catch up, which no watch reports. */
   readonly awaitsRouters: boolean;
 }
 
-/** @throws what the platform throws when a step does not work: the round is to be repeated */
+/** @throws the platform's error when a step fails; the caller must then reconcile again */
 export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promise<RoundResult> {
   const { platform, store, scaling } = input;
   const settings = await store.load();
@@ -97,7 +100,7 @@ export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promi
     ...defined({ denied, volumeProblem: observed.database.volumeProblem, scaling: observed.scaling }),
     ...defined({ contract: status.migrations.contract, outlook: observed.database.outlook }),
     ...defined({ redundancy: observed.redundancy, database: status.database }),
-    // What is being rolled back is not stuck any more.
+    // A release that is being rolled back no longer counts as stuck.
     ...(steps.some(({ kind }) => kind === 'roll-back')
       ? {}
       : defined({ stuck: stuckServices(desired, observed), unready: unreadyInstances(desired, observed) })),
@@ -111,7 +114,10 @@ interface Work<P extends Prepared> extends RoundInput<P> {
   readonly desired: Desired & { readonly wanted: P; readonly inForce?: P };
 }
 
-/** @returns what was refused; parts that it is about are left out, all others are brought about */
+/**
+ * Carries out the steps. After a denied step, the rest of that component's steps are skipped.
+ * @returns the denials
+ */
 async function carryOut<P extends Prepared>(
   steps: readonly PlannedStep[],
   { platform, store, settings, desired, mayAct, tell, done }: Work<P>,
@@ -124,7 +130,7 @@ async function carryOut<P extends Prepared>(
     if (!mayAct()) break;
     tell(step);
     if (isRelease(step)) {
-      // What follows from it is planned anew.
+      // The remaining steps were planned for the old state, so the next reconciliation plans them again.
       await store.save(settingsAfter(step, settings, desired));
       done(step);
       break;
@@ -137,13 +143,19 @@ async function carryOut<P extends Prepared>(
   return denied.size === 0 ? undefined : [...denied.values()].join('\n');
 }
 
-/** Kept with what is in force, so that of a contract and another release only the one that comes first can be saved. */
+/**
+ * The contract is recorded in the same object as the active version, so only one of a contract and a concurrent release
+ * can be saved.
+ */
 async function noteContract(step: ClusterStep, settings: Settings, store: SettingsStore): Promise<void> {
   if (step.kind === 'contract' && settings.contracting !== step.set)
     await store.save({ ...settings, contracting: step.set });
 }
 
-/** At first the wanted instances are started before their migrations are applied, and wait for those. */
+/**
+ * On the first deployment, instances start before their migrations are applied and wait for them. That time does not
+ * count.
+ */
 function stuckServices(
   { inForce }: Desired,
   { rollouts = {}, instances, now }: Observation,
@@ -159,7 +171,7 @@ function stuckServices(
   return words.length === 0 ? undefined : words.join('; ');
 }
 
-/** One part that is refused keeps no other from being brought about. */
+/** Returns the message of a denied step, so that it does not block other components. */
 async function refusalOf(applied: Promise<void>): Promise<string | undefined> {
   try {
     await applied;
@@ -176,7 +188,7 @@ interface PreparedRound<P extends Prepared> {
   readonly lacksSecret?: boolean;
 }
 
-/** A spec that can't be used leaves what is in force as it is. */
+/** If the spec is unusable, the active version also serves as the desired one. */
 function prepared<P extends Prepared>(
   { platform, wanted: app }: RoundInput<P>,
   settings: Settings,
@@ -194,7 +206,10 @@ function prepared<P extends Prepared>(
   return { desired: { wanted, scale, ...known }, ...problem };
 }
 
-/** Undefined for what can't be had any more: what is wanted decides alone, and says so if it needs it too. */
+/**
+ * Returns undefined for a stored version that can no longer be prepared. If the desired version has the same problem,
+ * it reports it.
+ */
 function usable<P extends Prepared>(platform: RoundPlatform<P>, app: App | undefined): P | undefined {
   const found = app && attempt(platform, app);
   return found instanceof UserError ? undefined : found;
@@ -224,7 +239,7 @@ function settingsAfter(step: ReleaseStep, settings: Settings, desired: Desired):
     case 'accept':
       return { ...kept, ...defined({ accepted: inForce?.app }) };
     case 'roll-back':
-      // What is wanted by now was not tried yet: only what was in force is given up.
+      // Only the active version is refused. A newer desired version has not been tried yet.
       return {
         ...kept,
         ...defined({ inForce: accepted?.app, refused: inForce === wanted ? step.reason : undefined }),

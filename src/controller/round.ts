@@ -1,6 +1,6 @@
 /**
- * One round, on a machine, on a cluster and in the simulation: observe, plan the phases, follow the load. It depends only on what
- * is wanted and what it observes. The caller carries the steps out in the way of its platform.
+ * The common core of a reconciliation on a machine, on a cluster and in the simulations: observe, plan the phases, and
+ * scale by load. It depends only on the desired state and the observation. The caller carries out the steps.
  */
 import type { Platform, Prepared } from '../platform/platform.ts';
 import type { ScaleStep, Step } from '../platform/step.ts';
@@ -12,13 +12,13 @@ import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
 export interface RoundParts<P extends Prepared, S extends Step> {
   readonly platform: Pick<Platform<P>, 'observe' | 'tables'>;
   readonly phases: readonly Phase<S>[];
-  /** Kept from round to round. */
+  /** It is kept between reconciliations. */
   readonly scaling: LoadScaling;
 }
 
 export interface Round<S extends Step> extends PhaseInput {
   readonly phases: readonly NamedPhasePlan<S>[];
-  /** All that are due, in their order. */
+  /** All steps that are due, in order. */
   readonly steps: readonly (S | ScaleStep)[];
 }
 

@@ -1,15 +1,15 @@
 /**
- * Conditions about what does not decide whether an application is ready: a wish that can't be had, or a
- * service that is not scaled as it could be. Each is there only where it has a meaning. Pure.
+ * Derives the conditions that do not affect readiness, such as redundancy, volume size and autoscaling. Each is present
+ * only where it applies. Pure.
  */
 import type { Observation } from '../platform/observation.ts';
 import type { ContractStatus } from './contract.ts';
 import type { Status } from './status.ts';
 import type { StatusCondition } from './status-condition.ts';
 
-/** What of an observation they are about. */
+/** The parts of an observation that these conditions are derived from. */
 export interface SideFacts {
-  /** What is asked of the database's volume and can't be had, and what to do. */
+  /** Why the database's volume cannot be changed as requested, and what to do. */
   readonly volumeProblem?: string;
   readonly outlook?: Observation['database']['outlook'];
   readonly scaling?: Observation['scaling'];
@@ -41,7 +41,7 @@ export function sideConditions({
   ];
 }
 
-/** The time of its last transition is also how a later controller knows since when the database has been there. */
+/** The condition's last transition time also tells a later controller since when the database has been up. */
 function databaseReady(database: SideFacts['database']): StatusCondition[] {
   if (database === undefined || database.topology === 'none' || database.topology === 'external') return [];
   const { state, problem = `it is ${state}` } = database;
@@ -103,7 +103,7 @@ function contracted(contract: ContractStatus | undefined): StatusCondition[] {
   return [{ type: 'SchemaContracted', status, reason: CONTRACT_REASONS[state], message }];
 }
 
-/** Nothing is said before every autoscaler has tried. */
+/** There is no condition until every autoscaler has tried to read its metrics. */
 function scaledByLoad(scaling: NonNullable<Observation['scaling']>): StatusCondition[] {
   const services = Object.entries(scaling);
   const blind = services.flatMap(([name, { state, problem = '' }]) =>

@@ -111,9 +111,9 @@ export interface StatusInput {
   readonly observed: Observation;
   readonly phases: readonly NamedPhasePlan[];
   readonly tables: Readonly<Record<string, OwnerTable>>;
-  /** What became of a service's table, the last change first. */
+  /** Returns the changes of a service's owner table, newest first. */
   readonly history: (service: string) => readonly TableChange[];
-  /** A step is being carried out. */
+  /** A step is in progress. */
   readonly atWork: boolean;
 }
 
@@ -151,7 +151,7 @@ function redundancyWarnings({ redundancy }: Observation): Pick<Status, 'redundan
   return warnings.length === 0 ? {} : { redundancy: warnings };
 }
 
-/** Something is wrong that waiting alone will hardly correct. */
+/** Whether something is wrong that waiting is unlikely to fix. */
 function hasFailed(input: StatusInput): boolean {
   const { desired, observed } = input;
   return (
@@ -164,12 +164,14 @@ function hasFailed(input: StatusInput): boolean {
   );
 }
 
-/** A failure of what the file says now; one of an outdated template has been answered by the new one. */
+/**
+ * Only a failure of the desired revision counts. A failure of an outdated one is already being fixed by the rollout.
+ */
 function failsAsWanted({ failed, service, template }: InstanceObservation, { wanted }: Desired): boolean {
   return failed && wanted.templates[service] === template;
 }
 
-/** How long a loss is told; ms. */
+/** How long a session loss stays in the status, in ms. */
 const LOSS_TOLD_FOR = 24 * 3_600_000;
 
 function recentLoss(history: readonly TableChange[], now: number): Loss | undefined {
@@ -216,7 +218,10 @@ function instancesStatus(
     });
 }
 
-/** The status with the users that the router keeps at instances. @param pins by service and instance */
+/**
+ * Adds the router's sticky session counts to a status.
+ * @param pins the counts by service and instance
+ */
 export function withPins(
   status: Status,
   pins: Readonly<Record<string, Readonly<Record<string, number>>>>,
@@ -231,7 +236,9 @@ export function withPins(
   return { ...status, services };
 }
 
-/** Users whose sessions it has: by its own word where it hands them over, by the router's where they are pinned. */
+/**
+ * Returns the users that remain on an instance. With handoff the instance reports them, and otherwise the router does.
+ */
 function usersLeft(
   { id, session }: InstanceObservation,
   backend: BackendObservation | undefined,
@@ -239,7 +246,7 @@ function usersLeft(
   return session?.answer?.sessions ?? backend?.servers.find(({ name }) => name === id)?.pins;
 }
 
-/** The share of an instance by its id; of a service that warms its instances up also how warm it is. */
+/** Returns a lookup of each instance's share of the slots and, while it warms up, of its progress. */
 function sharesIn(
   table: OwnerTable,
   { stateful }: Service,
@@ -271,7 +278,7 @@ function copiesOf(
   };
 }
 
-/** By the table, since an instance may not have been heard since it took it. */
+/** Counts from the table, because an instance may not have reported since it received that table. */
 function slotsAlone({ slots, seconds }: CopiedTable): number {
   const nobody = NOBODY;
   let count = 0;

@@ -1,17 +1,17 @@
-/** Instances that stay unready outside a rollout, for which Kubernetes has no deadline. Pure. */
+/** Finds instances that stay unready outside a rollout, for which Kubernetes has no deadline. Pure. */
 import type { InstanceObservation, Observation } from '../platform/observation.ts';
 import { hadTimeWithDatabase } from '../platform/time-with-database.ts';
 import type { Desired } from './desired.ts';
 
-/** An instance may be unready for `health.start`, and at least this long; ms. */
+/** An instance may be unready for `health.start`, and at least for this many ms. */
 const LEAST_ALLOWANCE = 60_000;
 
-/** Names those for which waiting will hardly help, each with its cause. Undefined when there is none. */
+/** Names the instances that are unlikely to recover, each with its cause. Returns undefined when there are none. */
 export function unreadyInstances(
   { wanted, inForce, accepted }: Desired,
   observed: Observation,
 ): string | undefined {
-  // The release that is on its way may be the fix.
+  // The release in progress may be the fix.
   if (inForce !== wanted) return undefined;
   const { instances, now } = observed;
   const lastStart = accepted === inForce ? 0 : Math.max(...instances.map(({ startedAt }) => startedAt));

@@ -1,6 +1,6 @@
 /**
- * What the user wants of an application on a machine, and what of it is in force. Changes are made one after the other,
- * and are saved before they count.
+ * Holds the desired version, the active version and the overrides of an application on a machine. Changes are
+ * serialised, and are saved before they take effect.
  */
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
@@ -27,7 +27,7 @@ export class Wishes<P extends Prepared> {
     this.#onChange = onChange;
   }
 
-  /** Undefined until a file is wanted. */
+  /** Undefined until a file has been loaded. */
   get desired(): MachineDesired<P> | undefined {
     return this.#wanted && this.desiredWith(this.#wanted);
   }
@@ -37,14 +37,17 @@ export class Wishes<P extends Prepared> {
     return inForce === undefined ? { wanted, scale } : { wanted, scale, inForce };
   }
 
-  /** The wanted application. @throws UserError while there is none */
+  /**
+   * The desired version.
+   * @throws UserError while there is none
+   */
   get app(): App {
     if (this.#wanted === undefined)
       throw new UserError('the application is still starting; try again in a moment');
     return this.#wanted.app;
   }
 
-  /** Loads what was in force. */
+  /** Loads the stored settings and the active version. */
   async open(): Promise<void> {
     this.#settings = await this.#store.load();
     const { inForce, restarts, contract } = this.#settings;
@@ -52,7 +55,8 @@ export class Wishes<P extends Prepared> {
     try {
       this.#inForce = await this.#platform.prepare(inForce, restarts, { contract });
     } catch (error) {
-      // The version in force needs something that is gone. If the wanted file needs it too, that file gets the error.
+      // The active version needs something that is gone. If the desired file needs it too, the error is reported for
+      // that file.
       if (!(error instanceof UserError)) throw error;
     }
   }
@@ -61,7 +65,7 @@ export class Wishes<P extends Prepared> {
     return this.#platform.prepare(app, this.#settings.restarts);
   }
 
-  /** @param check throws when the application must not be wanted; then nothing changes */
+  /** @param check throws to refuse the version, in which case nothing changes */
   async want(app: App, check: (wanted: P) => void): Promise<void> {
     await this.#inTurn(async () => {
       const wanted = await this.prepare(app);
@@ -73,7 +77,7 @@ export class Wishes<P extends Prepared> {
     });
   }
 
-  /** Sets numbers of instances by service: all of them, or none when one is not possible. */
+  /** Sets instance counts by service. If one of them is out of bounds, none is set. */
   async scale(counts: Readonly<Record<string, number>>): Promise<void> {
     await this.#inTurn(async () => {
       for (const [service, count] of Object.entries(counts)) requireWithinBounds(this.app, service, count);
@@ -81,7 +85,7 @@ export class Wishes<P extends Prepared> {
     });
   }
 
-  /** Replaces every instance of a service. Each new instance starts before an old one ends. */
+  /** Replaces every instance of a service. Each new instance starts before an old one stops. */
   async restart(service: string): Promise<void> {
     await this.#inTurn(async () => {
       const { name } = askedService(this.app, service);
@@ -93,7 +97,7 @@ export class Wishes<P extends Prepared> {
     });
   }
 
-  /** Prepares both the wanted version and the one in force again. When that throws, both stay as they were. */
+  /** Prepares the desired and the active version again. If that throws, both stay as they were. */
   async renew(): Promise<void> {
     await this.#inTurn(async () => {
       const inForce = await this.#inForceAnew(this.#settings.restarts);
@@ -102,7 +106,7 @@ export class Wishes<P extends Prepared> {
     });
   }
 
-  /** Puts a version in force, unless another one is wanted by now: that one needs its own migrations first. */
+  /** Activates a version, unless a newer one is desired by now, which needs its own migrations first. */
   async admit(wanted: P): Promise<void> {
     await this.#inTurn(async () => {
       if (this.#wanted !== wanted) return;

@@ -1,4 +1,4 @@
-/** The load of `capacity`, and what is used while it counts. */
+/** Generates the load for `capacity` on this machine, and samples resource usage during each stage. */
 import { defined } from '../../base/defined.ts';
 import type { App } from '../../app/model.ts';
 import { sleep } from '../../base/sleep.ts';
@@ -16,13 +16,13 @@ import type { TestedApplication } from '../load/tested-application.ts';
 
 export type Doing = Pick<Measuring, 'startUsers' | 'tryStage' | 'signal'>;
 
-/** Is called while the users are in place. */
+/** Runs the measurement while the virtual users exist. */
 export type Measure = (
   doing: Doing,
   played: { readonly app: App; readonly scenario: Scenario },
 ) => Promise<void>;
 
-/** Calls `measure` with users in place. However it ends, they leave. */
+/** Creates the virtual users, calls `measure`, and removes the users however it ends. */
 export async function withLoad<Result>(
   place: UsersPlace & { readonly tested: TestedApplication },
   measure: (doing: Doing) => Promise<Result>,
@@ -43,17 +43,17 @@ export async function withLoad<Result>(
   });
 }
 
-/** Has the plan carried out, and looks at what is used while it counts. */
+/** Runs one stage and samples resource usage during its measured part. */
 async function observed(
   { load, watch }: { readonly load: Load; readonly watch: DatabaseWatch | undefined },
   plan: StagePlan,
   parts: readonly Part[],
 ): Promise<Observed> {
   const stage = load.stage(plan);
-  // A stage that ends early leaves no timer that keeps the process.
+  // The timer is unreferenced so that a stage which ends early does not keep the process alive.
   const after = (ms: number): Promise<unknown> => Promise.race([stage, sleep(ms, undefined, { ref: false })]);
   const over = after(plan.settle + plan.measure);
-  // It rejects as the stage does, also before anybody waits for it.
+  // The promise may reject before it is awaited, which must not count as an unhandled rejection.
   over.catch(() => undefined);
   await after(plan.settle);
   const before = readMachine(parts);

@@ -1,4 +1,4 @@
-/** `capacity`: how many users an application can serve, and what keeps it from serving more. */
+/** `holdfast capacity` measures how many users an application can serve, and names the bottleneck. */
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,15 +20,15 @@ import { print, printJson } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
 
 export interface CapacityOptions extends ScenarioOptions {
-  /** About how long it may take, such as `4m`. */
+  /** The approximate duration, such as `4m`. */
   readonly for: string;
-  /** Also an installation that isn't marked as one to test. */
+  /** Also run on an installation without `testing: true`. */
   readonly yes?: boolean;
-  /** This process makes the load, for the one that has started it. */
+  /** This process is a load generator for its parent process. */
   readonly load?: boolean;
 }
 
-/** Shorter stages than those of this time measure nothing; ms. */
+/** Below this total duration the stages are too short to measure anything, in ms. */
 const LEAST_DURATION = 5_000;
 
 export async function capacity(options: CapacityOptions, context: VerbContext): Promise<number> {
@@ -50,7 +50,7 @@ export async function capacity(options: CapacityOptions, context: VerbContext): 
   try {
     await place(options, context, measure);
   } finally {
-    // What was measured holds also when the users can't be taken away.
+    // The measurement is valid even if removing the users has failed.
     if (report !== undefined) await answer(report, options, context);
   }
   return 0;
@@ -87,7 +87,7 @@ function tell(step: Progress, { share }: Target, context: VerbContext): void {
   print(context, `  ${mark} ${grouped(users).padStart(7)} users  ${rate}, ${answers}${failed}`, 'stderr');
 }
 
-/** Of each run, so that they can be compared. */
+/** Each run gets its own folder, so that runs can be compared. */
 async function written(report: ReportInput, folder: string): Promise<{ report: string; histograms: string }> {
   const time = new Date().toISOString().slice(0, 19).replaceAll(':', '-');
   const place = join(folder, time);

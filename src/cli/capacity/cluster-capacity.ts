@@ -1,4 +1,4 @@
-/** Measures an application on a cluster, with users who are played in a pod of it. */
+/** Measures an application on a cluster. The virtual users run in a pod of that cluster. */
 import { defined } from '../../base/defined.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import type { MachineUse } from '../../capacity/limit/machine-use.ts';
@@ -10,7 +10,7 @@ import { clusterPlayed, type TestOptions } from '../load/cluster-played.ts';
 import { print } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
 
-/** With more than this a pod certainly uses several threads; processors. */
+/** A pod that uses more CPUs than this certainly has several busy threads. */
 const ONE_THREAD = 1.2;
 
 export async function onCluster(options: TestOptions, context: VerbContext, measure: Measure): Promise<void> {
@@ -40,12 +40,15 @@ export async function onCluster(options: TestOptions, context: VerbContext, meas
   });
 }
 
-/** From this share on a node has no reserve. */
+/** A node counts as saturated from this CPU utilisation on. */
 const FULL = 0.92;
-/** On such a node a pod is taken to want so many times what it gets: one that mostly sleeps is not short of processors. */
+/**
+ * On a saturated node a pod is assumed to want this multiple of the CPU it gets, so a mostly idle pod does not count as
+ * starved.
+ */
 const WANTS_MORE = 4;
 
-/** Nobody says how long a pod waited for a processor, or which thread used it. On a full node all of them wait. */
+/** The metrics server reports neither CPU wait time nor per-thread usage, so both are estimated here. */
 function machineOf(usage: NodeUsage | undefined): MachineUse | undefined {
   if (usage === undefined) return undefined;
   const { node, processors, busy, pods } = usage;

@@ -1,4 +1,7 @@
-/** What the database of an application on a cluster does. Only its agent may see the connections of others, so that is asked. */
+/**
+ * Samples database activity on a cluster. Only the agent's account can see other connections, so the agent does the
+ * sampling.
+ */
 import type { DatabaseUse } from '../../database/activity/database-use.ts';
 import { LONGEST_WATCH, PROOF_HEADER } from '../../database/activity/watch-request.ts';
 import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
@@ -7,20 +10,20 @@ import { readApp } from '../../client/kubernetes/app-access.ts';
 import { statusOfApp } from '../cluster-status.ts';
 import type { ClusterLoad, ClusterUsers } from '../load/cluster-load.ts';
 
-/** For the answer, after the time that is watched; ms. */
+/** How long the response may take after the sampling period, in ms. */
 const ANSWER_TIMEOUT = 15_000;
 
 interface Watching extends Pick<ClusterUsers, 'client' | 'object' | 'app'>, Pick<ClusterLoad, 'ask'> {
   readonly signal: AbortSignal;
 }
 
-/** For so many ms from now on; undefined when it can't be seen. */
+/** Samples for `time` ms from now. Returns undefined when the database cannot be observed. */
 export async function clusterDatabaseUse(watching: Watching, time: number): Promise<DatabaseUse | undefined> {
   const { app, ask } = watching;
   if (app.database === undefined) return undefined;
   const ms = Math.min(LONGEST_WATCH, Math.round(time));
   const use = app.database.topology === 'external' ? ask('watchDatabase', ms) : askAgent(watching, ms);
-  // The answer then says that the database was not seen.
+  // The report then says that the database was not observed.
   return (await use.catch(() => undefined)) ?? undefined;
 }
 

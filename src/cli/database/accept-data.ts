@@ -1,4 +1,7 @@
-/** `database switchover` for a single server: it has no other server to switch to, but the user can accept data that it refuses. */
+/**
+ * Lets the user accept data that a single server refuses to start with. The command for this is `database switchover
+ * --to`.
+ */
 import { randomUUID } from 'node:crypto';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
@@ -19,7 +22,10 @@ const START_TIMEOUT_MS = 180_000;
 /** A server that has crashed before counts as failed until its next start is due. */
 const RESTART_TIMEOUT_MS = 30_000;
 
-/** @returns the exit code, or undefined when this is a switchover between several servers */
+/**
+ * Accepts the data of the server `to` as it is.
+ * @returns false when the database has several servers, and nothing was done
+ */
 export async function acceptData(
   options: SwitchoverOptions,
   context: VerbContext,
@@ -46,7 +52,7 @@ function requireRefusal({ members = [] }: Status['database'], to: string, option
     throw new UserError(`${to} is the only server, and does not refuse its data: there is nothing to do`);
 }
 
-/** Several servers switch over without their controller. A single one is started by it. */
+/** Several servers can switch over without the controller, but a single server needs it in order to start. */
 async function databaseOf(
   control: ApplicationControl,
   options: SwitchoverOptions,

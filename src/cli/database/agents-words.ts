@@ -1,6 +1,7 @@
 /**
- * What only the agents of a database on a cluster know: position, lag and trouble of each server. That changes with every write, so the
- * App does not have it. They are asked through the API server, which not everybody may do.
+ * Fetches each database member's position, replication lag and problems from its agent. These change with every write,
+ * so the App's status does not carry them. The requests go through the API server's pod proxy, which not every user may
+ * use.
  */
 import { defined } from '../../base/defined.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
@@ -12,7 +13,7 @@ import type { KubeClient } from '../../kube/kube-client.ts';
 import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 
-/** How long an agent may take; ms. */
+/** The timeout for an agent's response, in ms. */
 const ANSWER_TIMEOUT = 2_000;
 
 export async function withAgentsWords(

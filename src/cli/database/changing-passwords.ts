@@ -1,18 +1,26 @@
-/** The steps by which a running database gets other passwords, which each platform carries out. */
+/** The interface for rotating database passwords, which each platform implements. */
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 
-/** Each step resolves when every server knows of it. A change that was broken off is gone on with. */
+/**
+ * The three steps of a password rotation. Each resolves once every server has applied it, and resumes an interrupted
+ * rotation.
+ */
 export interface ChangingPasswords {
-  /** Others hold as well. */
+  /** Makes the new passwords valid alongside the old ones. */
   begin(): Promise<void>;
-  /** Services that start get the others. */
+  /** Gives the new passwords to instances that start from now on. */
   use(): Promise<void>;
-  /** Those from before hold no more. */
+  /** Revokes the old passwords. */
   end(): Promise<void>;
 }
 
-/** @param late who has not done a step yet; asked every `pace` ms. @throws OperationError when somebody is still late at `limit` */
+/**
+ * Polls until `late` returns no names.
+ * @param late returns those that have not applied the step yet
+ * @param pace in ms
+ * @throws OperationError when `limit` is aborted first
+ */
 export async function untilFollowed(
   late: () => Promise<string[]>,
   limit: AbortSignal,

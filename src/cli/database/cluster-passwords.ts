@@ -1,4 +1,4 @@
-/** The passwords of a database on a cluster, in its Secrets, as they are changed while it runs. */
+/** Rotates the database passwords of an application on a cluster, which are stored in Secrets. */
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
@@ -22,12 +22,12 @@ import { clusterPlaceOf, type ClusterPlace } from '../cluster-place.ts';
 import { untilFollowed, type ChangingPasswords } from './changing-passwords.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
-/** A kubelet may take more than a minute until a pod has another Secret; ms. */
+/** The kubelet can take more than a minute to refresh a mounted Secret, in ms. */
 const FOLLOW_TIMEOUT = 180_000;
 const ANSWER_TIMEOUT = 2_000;
 const LOOK_INTERVAL = 300;
 
-/** @throws UserError when the passwords are in a Secret of the user's */
+/** @throws UserError when the passwords are in a Secret that the user manages */
 export async function clusterPasswords(
   options: CommonOptions,
   context: VerbContext,
@@ -68,7 +68,7 @@ class ClusterPasswords implements ChangingPasswords {
     if (this.#app.ledger !== undefined) await this.#restartLedger();
   }
 
-  /** Its pods have the password since they were started, as those of services do. */
+  /** The ledger's pods read their password at startup, as the services do. */
   async #restartLedger(): Promise<void> {
     const { client, ref } = this.#place;
     const place = { ...ref, name: namesOf(this.#app.name).ledger };
@@ -87,7 +87,7 @@ class ClusterPasswords implements ChangingPasswords {
     return this.#change(endBefore);
   }
 
-  /** The certificate first: a server that has the accounts as they are then has it, too. */
+  /** The certificate is changed first, so a server that reports the new accounts also has the new certificate. */
   async #change(next: (files: AccountFiles) => FileChanges): Promise<void> {
     const { certificate, database } = namesOf(this.#app.name);
     for (const name of keepsCertificate(this.#app.database?.topology)
@@ -118,7 +118,7 @@ class ClusterPasswords implements ChangingPasswords {
     await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name }, { data: Object.fromEntries(data) });
   }
 
-  /** Of the accounts that the server in a pod has; asked through the API server. */
+  /** Returns the digest of the accounts that a server has applied, through the API server's pod proxy. */
   async #digestOf(pod: string): Promise<string | undefined> {
     const { client, ref } = this.#place;
     const address = { namespace: ref.namespace, name: `${pod}:${PORTS.state}` };
@@ -131,7 +131,7 @@ class ClusterPasswords implements ChangingPasswords {
     }
   }
 
-  /** @param late who does not follow yet */
+  /** @param late returns those that have not applied the change yet */
   async #until(late: () => Promise<string[]>): Promise<void> {
     const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
     await untilFollowed(late, limit, LOOK_INTERVAL);

@@ -1,9 +1,9 @@
-/** The verbs of `database`, as they are written on the command line. */
+/** Defines the `holdfast database` commands. */
 import type { Command } from 'commander';
 import type { SwitchoverOptions, UrlOptions } from './database-options.ts';
 import type { AddVerb, CommonOptions } from '../verb.ts';
 
-/** `onCluster` gives a verb the options for a cluster. */
+/** `onCluster` adds `--context` and `--namespace` to a command. */
 export function addDatabase(
   database: Command,
   addVerb: AddVerb,

@@ -22,7 +22,7 @@ import { EXIT_FAILED, print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 import { controlOf, notRunning, placeOf, requireRunning } from '../verb-context.ts';
 
-/** @returns 0 when another server would take over quickly and without loss if the primary failed now */
+/** @returns 0 when a failover would be quick and lose nothing if the primary failed now */
 export async function databaseStatus(options: CommonOptions, context: VerbContext): Promise<number> {
   const database = await statusOf(options, context);
   const lease = hasSeveralServers(database) ? await leaseOf(options, context) : undefined;
@@ -68,7 +68,7 @@ function memberLine(member: DatabaseMember): string {
   return [line, ...notes].join('\n  ');
 }
 
-/** Prints where the database is; with a login also its password, for programs that connect. */
+/** Prints the database's URL. With `--login` it includes the user and password. */
 export async function databaseUrl(options: UrlOptions, context: VerbContext): Promise<number> {
   const url = (await urlOf(options, context)).replace('//@', '//');
   if (options.json === true) printJson(context, { url });

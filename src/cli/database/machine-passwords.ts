@@ -1,4 +1,4 @@
-/** The passwords of a database on this machine, as they are changed while it runs. */
+/** Rotates the database passwords of an application on this machine, which are stored in the state folder. */
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { adminUser } from '../../database/accounts.ts';
@@ -19,7 +19,7 @@ import type { StateFolder } from '../../platform/machine/state-folder.ts';
 import { survivors } from '../../platform/machine/survivors.ts';
 import { untilFollowed, type ChangingPasswords } from './changing-passwords.ts';
 
-/** How long the servers may take to follow, and one of them to answer; ms. */
+/** How long the servers may take to apply a step, and one server to respond, in ms. */
 const FOLLOW_TIMEOUT = 60_000;
 const ANSWER_TIMEOUT = 2_000;
 const LOOK_INTERVAL = 100;
@@ -75,7 +75,7 @@ export class MachinePasswords implements ChangingPasswords {
         : writeFileSafely(join(this.#folder, name), value));
   }
 
-  /** The administrator's password is the last that a server changes. */
+  /** Logs in as the administrator, whose password is the last one that a server changes. */
   async #everyServer(isSo: (answer: DatabaseAnswer) => boolean, password: string): Promise<void> {
     const limit = AbortSignal.any([this.#place.signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
     const lateServers = async (): Promise<string[]> => {

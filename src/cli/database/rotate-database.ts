@@ -42,7 +42,10 @@ function instancesIn(status: ShownStatus | undefined): string[] {
   return instances.flatMap(({ id, state }) => (state === 'dead' ? [] : [id]));
 }
 
-/** Instances that leave serve their users until these are gone. @returns false when it is not waited for */
+/**
+ * Waits for the old instances, which keep serving their users while they drain.
+ * @returns false when interrupted
+ */
 async function haveLeft(
   old: readonly string[],
   control: ApplicationControl,

@@ -10,7 +10,7 @@ import type { SwitchoverOptions } from './database-options.ts';
 import { statusOf, storeOf } from './database.ts';
 import { unreplicatedRows } from './member-words.ts';
 
-/** How long a switchover may take, with long writes and a replica that has to catch up before; ms. */
+/** A switchover may have to wait for long writes and for the replica to catch up, in ms. */
 const SWITCHOVER_TIMEOUT = 60_000;
 const LOOK_INTERVAL = 50;
 
@@ -18,7 +18,7 @@ export async function switchover(options: SwitchoverOptions, context: VerbContex
   const store = await storeOf(options, context);
   const before = await store.read(context.interrupted);
   const to = targetOf(options, before);
-  // The agents switch over without the controller, so a status that cannot be read is no obstacle.
+  // The agents switch over without the controller, so an unavailable status does not block the switchover.
   const { members = [] } = await statusOf(options, context).catch(() => ({ members: undefined }));
   requireMember(to, members);
   const lost = isChoice(before) ? [] : unreplicatedRows(members);
@@ -35,7 +35,7 @@ export async function switchover(options: SwitchoverOptions, context: VerbContex
   return 0;
 }
 
-/** Nobody takes writes until the operator names the server whose data counts. */
+/** Whether no server accepts writes until the operator chooses the one whose data counts. */
 function isChoice({ primary, blocked }: Lease): boolean {
   return primary === null || blocked !== null;
 }
@@ -56,7 +56,7 @@ function requireMember(to: string, members: readonly DatabaseMember[]): void {
     throw new UserError(`--to is one of ${ids.join(', ')}, not "${to}"`);
 }
 
-/** A planned switchover must never turn into a choice that gives up writes, nor the other way round. */
+/** A planned switchover must never turn into a forced choice that discards writes, or the other way round. */
 async function request(
   store: LeaseStore,
   wish: { readonly to: string; readonly isChoice: boolean },
@@ -108,7 +108,7 @@ function failureOf(
     : `${to} has not taken over in time. See: holdfast database status`;
 }
 
-/** A request that stayed in the lease would be carried out later, when nobody expects it. */
+/** A request that stayed in the lease would be carried out later, when it is no longer expected. */
 async function withdraw(store: LeaseStore, to: string): Promise<void> {
   const limit = AbortSignal.timeout(5_000);
   for (let lease = await store.read(limit); lease.wanted === to; lease = await store.read(limit))

@@ -1,4 +1,4 @@
-/** A release that never gets ready, on a cluster: Holdfast has to take it back by itself. */
+/** The `bad-release` drill releases an image that does not exist, and expects Holdfast to roll back on its own. */
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import { valueAt } from '../../base/raw-value.ts';
@@ -20,7 +20,10 @@ interface Place {
   readonly namespace: string;
 }
 
-/** @param leaseBy makes the lease of a verb. @throws NothingToHarm */
+/**
+ * @param undoWith registers the command that undoes the fault
+ * @throws DrillNotApplicable
+ */
 export function badRelease({ client, app, namespace }: Place, drilled: Drilled, leaseBy = undoneBy): Harm {
   const { name } = app.services.toSorted((a, b) => a.health.start - b.health.start)[0] ?? {};
   if (name === undefined) throw new NothingToHarm('the application has no service');
@@ -43,7 +46,7 @@ export function badRelease({ client, app, namespace }: Place, drilled: Drilled, 
   };
   return {
     act: async () => {
-      // Somebody may have released another one since the verb began.
+      // Another release may have happened since the drill began.
       const image = imageOf(await readApp(client, ref), name);
       if (image === undefined || image === missingImage(image))
         throw new NothingToHarm(`${name} has no image that could be put back; release one first`);
@@ -54,13 +57,16 @@ export function badRelease({ client, app, namespace }: Place, drilled: Drilled, 
         `the App may still have the drill's image: holdfast release ${release} ${options.join(' ')}`,
       );
     },
-    // The pod that never started has gone.
+    // The drill is over once the pod that never started is gone.
     isNoticed: allAreReady,
     found,
   };
 }
 
-/** What somebody else has released meanwhile stays. @param release `SERVICE=IMAGE`, as it was before the drill */
+/**
+ * Restores the image, unless another release has replaced it meanwhile.
+ * @param release `SERVICE=IMAGE`, as it was before the drill
+ */
 export async function takeBadReleaseBack({ client, ref }: ClusterPlace, release: string): Promise<void> {
   const [, name, image] = /^([^=]+)=(.+)$/.exec(release) ?? [];
   if (name === undefined || image === undefined)
@@ -68,7 +74,7 @@ export async function takeBadReleaseBack({ client, ref }: ClusterPlace, release:
   await changeApp(client, ref, replacing(name, missingImage(image), image));
 }
 
-/** Changes nothing unless the service has the image `from`. */
+/** The change applies only while the service has the image `from`. */
 function replacing(name: string, from: string, to: string): (object: AppObject) => AppChange | undefined {
   return (object) =>
     imageOf(object, name) === from ? { spec: withImages(object.spec, { [name]: to }) } : undefined;
@@ -79,7 +85,7 @@ function imageOf({ spec }: AppObject, name: string): string | undefined {
   return typeof image === 'string' ? image : undefined;
 }
 
-/** In the same repository, so that no other registry is asked for it. */
+/** The missing tag is in the same repository, so that no other registry is contacted. */
 export function missingImage(image: string): string {
   return `${image.replace(/@.*$/, '').replace(/:[^:/]*$/, '')}:${TAG}`;
 }
@@ -92,7 +98,7 @@ const WRONG: Readonly<Record<Exclude<Fate, 'rolled-back'>, string>> = {
   replaced: 'was replaced by somebody else',
 };
 
-/** What has become of the release with this generation of the App. Pure. */
+/** Returns the outcome of the release that has this generation of the App. Pure. */
 export function fateOf(object: AppObject, generation: number | undefined): Fate {
   if (object.metadata.generation !== generation) return 'replaced';
   const { state } = readinessOf(object);

@@ -1,4 +1,4 @@
-/** A member's disk on a cluster. The StatefulSet makes a new claim and a new pod in place of those that are deleted. */
+/** Destroys a database member's disk on a cluster. The StatefulSet replaces the deleted claim and pod. */
 import { OperationError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
@@ -29,7 +29,7 @@ export function clusterDisk({ client, app, namespace }: Target, id: string, sign
       // Kubernetes keeps the claim until the pod is gone.
       await client.remove(RESOURCE_TYPES.PersistentVolumeClaim, claim, { uid: lostUid });
       try {
-        // A primary whose pod is only deleted would have time for a switchover.
+        // The container is killed first, because deleting the pod alone would give the primary time for a switchover.
         return await killContainer(client, { pod, container: 'database' }, signal);
       } finally {
         await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });

@@ -1,4 +1,4 @@
-/** What each drill does to an application on a cluster. */
+/** The fault that each drill injects on a cluster. */
 import type { App } from '../../app/model.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { InstanceStatus } from '../../controller/status.ts';
@@ -33,13 +33,13 @@ export interface DrilledCluster {
   readonly load: ClusterLoad;
 }
 
-/** Until nobody reaches a pod that was given no time; ms. */
+/** How long a force-deleted pod may stay reachable, in ms. */
 const GONE_WITHIN = 15_000;
 const PAUSE = 100;
-/** The exit code of SIGKILL: a fault may end the container, and with it its own command. */
+/** The exit code after SIGKILL. A fault may kill the container, and with it the command that injects the fault. */
 const ENDED_WITH_CONTAINER = 137;
 
-/** @throws NothingToHarm when the application has nothing of that kind */
+/** @throws DrillNotApplicable */
 export async function clusterHarm(cluster: DrilledCluster, name: DrillName, drilled: Drilled): Promise<Harm> {
   if (harmsServers(name)) return databaseHarm(name, serverContainers(cluster, drilled), drilled);
   switch (name) {
@@ -77,7 +77,7 @@ function killInstance({ client, namespace, load }: DrilledCluster, { id, address
       if ((await client.get(RESOURCE_TYPES.Pod, pod)) === undefined)
         return `${id} was gone before it could be killed`;
       await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
-      // A worker listens to nobody.
+      // A worker has no address to wait on.
       if (address === '') return undefined;
       const limit = AbortSignal.timeout(GONE_WITHIN);
       while (!limit.aborted && !(await load.ask('isUnreachable', address))) await sleep(PAUSE);
@@ -102,7 +102,7 @@ function serverContainers({ client, namespace }: DrilledCluster, { interrupted }
   };
 }
 
-/** All of its pods, since any of them may be the one that works. */
+/** Kills all of the ledger's pods, because any of them may be the active sequencer. */
 async function killLedger({ client, app, namespace }: DrilledCluster, drilled: Drilled): Promise<Harm> {
   const labelSelector = Object.entries(selectorOf(app.name, 'ledger'))
     .map((label) => label.join('='))

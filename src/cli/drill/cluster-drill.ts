@@ -1,4 +1,4 @@
-/** Drills an application on a cluster, with users who are played in a pod of it. */
+/** Sets up drills on a cluster. The virtual users run in a pod of that cluster. */
 import { sleep } from '../../base/sleep.ts';
 import { unlessInterrupted, type Writes } from '../../drill/writes.ts';
 import type { DrillLoad } from '../../drill/run-drill.ts';
@@ -17,7 +17,7 @@ import { ledgerOf } from '../ledger/ledger-place.ts';
 import { print } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
 
-/** Between two times that the load is told that it is enough; ms. */
+/** The interval at which the request to stop the load is repeated, in ms. */
 const ENOUGH_PAUSE = 1_000;
 
 export async function onCluster<Result>(
@@ -25,7 +25,7 @@ export async function onCluster<Result>(
   context: VerbContext,
   work: (place: DrillPlace) => Promise<Result>,
 ): Promise<Result> {
-  // What is undone later has to reach this cluster, whichever is the current one by then.
+  // An undo command must reach this cluster, even if the current context has changed by then.
   const options = await withNamedPlace(given, context);
   const users = await clusterPlayed(options, context, HARM);
   const { client, object, app } = users;
@@ -58,7 +58,7 @@ export async function onCluster<Result>(
   });
 }
 
-/** By which another verb finds the application from the same folder. */
+/** Returns the flags with which an undo command finds the same application. */
 function placeOptions({ app, context, namespace }: TestOptions): string[] {
   const given = { '--app': app, '--context': context, '--namespace': namespace };
   return Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
@@ -87,7 +87,7 @@ function loadOver(ask: Ask<PlayCalls>): DrillLoad {
   };
 }
 
-/** Requests may overtake each other, so it is said until it was heard. */
+/** The stop request may overtake the start request, so it is repeated until the load has ended. */
 async function untilOver(going: Readonly<Going>, ask: Ask<PlayCalls>): Promise<void> {
   while (!going.isOver) {
     await ask('enough').catch(() => undefined);

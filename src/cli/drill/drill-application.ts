@@ -1,4 +1,4 @@
-/** The application while it is drilled: how it is, and whether it is whole again. */
+/** Waits for an application to be healthy, before a fault and after it. */
 import type { App } from '../../app/model.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { ApplicationControl } from '../../controller/control.ts';
@@ -6,26 +6,27 @@ import type { ServiceStatus, Status } from '../../controller/status.ts';
 import { Interrupted } from '../../load/interrupted.ts';
 import { describeProblems } from '../output.ts';
 
-/** How long an application may take to be whole again, besides what its file allows; ms. */
+/** The time allowed for recovery on top of the file's own timeouts, in ms. */
 const RECOVERY_TIMEOUT = 90_000;
 
-/** An application whose state is asked for. */
+/** An application whose status is polled. */
 export interface Watched {
   readonly control: ApplicationControl;
   readonly interrupted: AbortSignal;
-  /** How long it may take to be whole again; ms. */
+  /** How long recovery may take, in ms. */
   readonly patience: number;
 }
 
-/** Instances may take their time to get ready, and to leave once all their users have. */
+/** Adds the longest time that an instance may take to start and to drain. */
 export function patienceFor({ services }: App): number {
   const times = services.map(({ health, stateful }) => health.start + (stateful?.drain ?? 0));
   return RECOVERY_TIMEOUT + Math.max(0, ...times);
 }
 
 /**
- * Waits until everything is ready, sessions have their copies, and `isSo`.
- * @returns the last status, and why it does not get there. @throws Interrupted
+ * Waits until everything is ready, every session has a replica, and `isSo` holds.
+ * @returns the last status, and a problem if time ran out
+ * @throws Interrupted
  */
 export async function whole(
   { control, interrupted, patience }: Watched,
@@ -34,7 +35,7 @@ export async function whole(
   const limit = AbortSignal.any([interrupted, AbortSignal.timeout(patience)]);
   let status: Status | undefined;
   while (!limit.aborted) {
-    // Its controller may just be away.
+    // The controller may be restarting.
     status = (await control.status('full').catch(() => undefined)) ?? status;
     if (status !== undefined && isWhole(status) && isSo(status)) return { status };
     await sleep(control.pace, limit);
@@ -51,7 +52,7 @@ function isWhole({ state, services, database: { members = [] } }: Status): boole
   return state === 'ready' && services.every(hasCopies) && members.every(({ state }) => state === 'ready');
 }
 
-/** One instance alone has nobody to give copies to. */
+/** A single instance has no peer to replicate sessions to. */
 function hasCopies({ copies, ready }: ServiceStatus): boolean {
   if (copies === undefined || ready < 2) return true;
   return copies.alone + copies.incomplete + copies.silent.length === 0;

@@ -1,4 +1,4 @@
-/** What drills do to the database. A platform only says how the processes of a server are reached. */
+/** The database faults. Each platform only supplies a way to reach a server's processes. */
 import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../base/format.ts';
 import type { Status } from '../../controller/status.ts';
@@ -17,13 +17,13 @@ export function harmsServers(name: DrillName): name is DatabaseDrill {
   return OF_SERVERS.some((one) => one === name);
 }
 
-/** Both resolve when it is done, or with what went wrong. */
+/** Both functions resolve with undefined on success, and otherwise with a description of the problem. */
 export interface ServerProcesses {
   readonly kill: (server: DatabaseMember) => Promise<string | undefined>;
   readonly suffer: (server: DatabaseMember, fault: PassingFault) => Promise<string | undefined>;
 }
 
-/** @throws NothingToHarm when the application has another kind of database */
+/** @throws DrillNotApplicable when the database has another topology */
 export async function databaseHarm(
   name: DatabaseDrill,
   { kill, suffer }: ServerProcesses,
@@ -59,7 +59,7 @@ export async function databaseHarm(
   };
 }
 
-/** @throws NothingToHarm */
+/** @throws DrillNotApplicable */
 export function migratorHarm({ status, database }: Drilled): Harm {
   requireTopology('kill-migrator', status, ['single', 'replication', 'galera']);
   if (database === undefined) throw new NothingToHarm('the application has no database');
@@ -79,7 +79,7 @@ export function migratorHarm({ status, database }: Drilled): Harm {
   };
 }
 
-/** @param url of the database, as it is reached from this process */
+/** @param url the database's URL, as this process reaches it */
 export function killOwnMigrator(
   url: string,
   { env, interrupted }: Pick<VerbContext, 'env' | 'interrupted'>,
@@ -91,7 +91,7 @@ function primaryOf({ database }: Status): DatabaseMember | undefined {
   return database.members?.find(({ role }) => role === 'primary');
 }
 
-/** @throws NothingToHarm */
+/** @throws DrillNotApplicable */
 export function requireTopology(drill: string, { database }: Status, wanted: readonly string[]): void {
   if (wanted.includes(database.topology)) return;
   throw new NothingToHarm(

@@ -1,4 +1,4 @@
-/** What each drill does to the application that runs here. */
+/** The fault that each drill injects on this machine. */
 import type { InstanceStatus } from '../../controller/status.ts';
 import type { DrillName } from '../../drill/drills.ts';
 import { standStill } from '../../drill/passing-faults.ts';
@@ -18,7 +18,7 @@ import { killController, type ControlledPlace } from './kill-controller.ts';
 import { loseDisk } from './lose-disk.ts';
 import { machineDisk } from './machine-disk.ts';
 
-/** @throws NothingToHarm */
+/** @throws DrillNotApplicable */
 export function machineHarm(place: ControlledPlace, name: DrillName, drilled: Drilled): Harm | Promise<Harm> {
   if (harmsServers(name)) return databaseHarm(name, PROCESSES, drilled);
   switch (name) {
@@ -52,7 +52,7 @@ function killInstance({ id, pid, address, incarnation }: Victim): Harm {
   return {
     act: async () => {
       killAll(pid);
-      // A worker listens to nobody.
+      // A worker has no address to wait on.
       if (address !== '') await unreachable(address);
       return undefined;
     },

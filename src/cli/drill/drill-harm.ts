@@ -1,4 +1,4 @@
-/** What a drill does to an application, wherever that runs, and what is the same on each platform. */
+/** The types of a drill's fault and environment, and the faults that are the same on both platforms. */
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
 import type { InstanceStatus, Status } from '../../controller/status.ts';
@@ -12,59 +12,60 @@ import type { Ledger } from '../../ledger/client/ledger.ts';
 import type { Watched } from './drill-application.ts';
 import type { VerbContext } from '../verb.ts';
 
-/** An application that is drilled. */
+/** Everything that a drill needs from the platform. */
 export interface DrillPlace extends Watched {
   readonly context: VerbContext;
   readonly app: App;
   readonly load: DrillLoad;
-  /** The names of the steps that its users take. */
+  /** The names of the scenario's steps. */
   readonly steps: readonly string[];
-  /** How long the load goes on before anything happens, and after everything is ready again; ms. */
+  /** How long the load runs before the fault and after the recovery, in ms. */
   readonly calm: number;
-  /** The options by which another verb finds the application. */
+  /** The flags with which an undo command finds the same application. */
   readonly options: readonly string[];
-  /** @throws NothingToHarm */
+  /** @throws DrillNotApplicable */
   readonly harmOf: (name: DrillName, drilled: Drilled) => Harm | Promise<Harm>;
-  /** Of a database with several servers. */
+  /** Reads the lease of a database with several servers. */
   readonly lease: () => Promise<Lease>;
-  /** Of an application that has one. */
+  /** Connects to the application's ledger. */
   readonly ledger: () => Promise<Ledger>;
-  /** What is done where its database can be reached, if it has one. */
+  /** Work that runs where the database is reachable. Absent without a database. */
   readonly database?: {
     readonly newWrites: () => Writes;
     readonly killMigrator: () => Promise<KilledMigrator>;
   };
 }
 
-/** An application that is whole, and has users. */
+/** A healthy application under load, just before the fault. */
 export interface Drilled extends DrillPlace {
-  /** A full one. */
+  /** The full status before the fault. */
   readonly status: Status;
-  /** Where the drill is about the database or the ledger; they go on. */
+  /** The numbered writes that run during a database or ledger drill. */
   readonly writes?: Writes;
 }
 
 export interface Harm {
-  /** Resolves when nothing can reach any more what has died, or with what could not be done. */
+  /** Injects the fault. Resolves once the victim is unreachable, or with a description of what went wrong. */
   readonly act: () => Promise<string | undefined>;
   /** Waits for the part of the recovery that the status does not show. Resolves with what did not recover. */
   readonly recover?: () => Promise<string | undefined>;
   /** Cleans up once the result is known. Resolves with a note for the user, if there is one. */
   readonly finish?: (hasPassed: boolean) => Promise<string | undefined>;
-  /** Whether the status tells of what came after it; a ready one may be from before. */
+  /** Whether the status already reflects the fault. A `ready` status may still be from before it. */
   readonly isNoticed?: (status: Status) => boolean;
-  /** What it has seen itself, once it has acted. */
+  /** What the fault itself has observed, available after `act`. */
   readonly found?: Pick<Shown, 'moved' | 'lost'>;
-  /** What is not as it is promised, by the status when all is ready again. */
+  /** Returns the promises that are broken in the status after the recovery. */
   readonly wrongAtRest?: (status: Status) => readonly string[];
 }
 
-/** The application has nothing of that kind. */
+/** The application has no component that this drill could target. */
 export class NothingToHarm extends UserError {}
 
 /**
- * Where the most would be lost: the one with the most sessions of all. Among equals one that users reach. Pure.
- * @param isVictim whether it can be harmed
+ * Picks the instance whose loss would hurt most: the one with the most sessions and, among equals, one that has a
+ * route. Pure.
+ * @param isVictim whether the fault can be injected into an instance
  */
 export function victimOf<Victim extends InstanceStatus>(
   { status, app }: { readonly status: Pick<Status, 'services'>; readonly app: Pick<App, 'routes'> },
@@ -88,7 +89,7 @@ export function instancesOf({ services }: Status): readonly InstanceStatus[] {
   return services.flatMap(({ instances }) => instances);
 }
 
-/** No instance starts or leaves. */
+/** Whether no instance is starting or draining. */
 export function allAreReady(status: Status): boolean {
   return instancesOf(status).every(({ state }) => state === 'ready');
 }
@@ -104,7 +105,9 @@ export function restart({ status, control }: Drilled): Harm {
   };
 }
 
-/** Resolves when the faults are done and writes go on again, or with what went wrong. */
+/**
+ * Resolves once the faults are injected and writes are acknowledged again, or with a description of what went wrong.
+ */
 export async function untilWritten(
   faults: readonly Promise<string | undefined>[],
   { writes, interrupted }: Drilled,

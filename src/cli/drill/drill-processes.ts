@@ -1,4 +1,4 @@
-/** What drills do to processes of this machine. */
+/** Injects faults into processes on this machine. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -6,14 +6,14 @@ import { socketHost } from '../../base/host-and-port.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { PassingFault } from '../../drill/passing-faults.ts';
 
-/** Ends a process and everything that was started with it, as a crash does: each leads a session of its own. */
+/** Kills a process and its children, as a crash would. Each managed process leads its own process group. */
 export function killAll(leader: number): void {
   process.kill(-leader, 'SIGKILL');
 }
 
 /**
- * Does it to a process and everything that was started with it, from a process that outlives this one. Resolves when it is over, or
- * with what went wrong.
+ * Injects a temporary fault into a process group, from a detached process that also undoes it if this one dies.
+ * Resolves when the fault is over, or with a description of what went wrong.
  */
 export async function suffer(leader: number, fault: PassingFault): Promise<string | undefined> {
   const [program, ...args] = fault({ group: leader });
@@ -22,23 +22,23 @@ export async function suffer(leader: number, fault: PassingFault): Promise<strin
   return code === 0 ? undefined : `the process ${leader} has ended meanwhile, or could not be reached`;
 }
 
-/** How long the kernel may take to close what a killed process listened to; ms. */
+/** How long the kernel may take to close the sockets of a killed process, in ms. */
 const CLOSE_TIMEOUT = 2_000;
 const LOOK_INTERVAL = 2;
 
-/** Waits until nobody listens there: a process accepts connections until its last thread has ended. */
+/** Waits until connections are refused. A killed process accepts them until its last thread has exited. */
 export async function unreachable(address: string): Promise<void> {
   const limit = AbortSignal.timeout(CLOSE_TIMEOUT);
   while (!limit.aborted && !(await isRefused(address))) await sleep(LOOK_INTERVAL);
 }
 
-/** How long an address may say nothing at all, as that of a pod does which is gone; ms. */
+/** An address that is silent for this many ms counts as unreachable, like that of a deleted pod. */
 const SILENCE = 1_000;
 
 export async function isRefused(address: string): Promise<boolean> {
   const url = new URL(`http://${address}`);
   const socket = connect({ host: socketHost(url), port: Number(url.port) });
-  // It may say so after it was given up.
+  // The socket may still emit an error after the timeout.
   socket.on('error', () => undefined);
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(SILENCE) });

@@ -1,4 +1,4 @@
-/** A service gets another number of instances, and then the one that it had. */
+/** The `scale` drill changes a service's instance count and then restores it. */
 import { UserError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
 import type { ServiceStatus, Status } from '../../controller/status.ts';
@@ -7,7 +7,7 @@ import { allAreReady, NothingToHarm, type Drilled, type Harm } from './drill-har
 import { undoneAfter, undoneBy, type Lease } from './lease.ts';
 import { unevenTables } from './uneven-tables.ts';
 
-/** @param leaseBy makes the lease of a verb */
+/** @param undoWith registers the command that undoes the fault */
 export function scale(drilled: Drilled, leaseBy = undoneBy): Harm {
   const { app, control } = drilled;
   const uneven: string[] = [];
@@ -22,11 +22,11 @@ export function scale(drilled: Drilled, leaseBy = undoneBy): Harm {
         return hasChanged(service, status) ? undefined : `${name} did not get ${counted(count, 'instance')}`;
       };
       const problem = await undoneAfter(lease, changed, `${name} can't be scaled back to ${wanted}`);
-      // On a cluster a status is ready only once the controller has heard of the number that was asked for here last.
+      // On a cluster the status is `ready` only once the controller has seen the count that this client requested last.
       await control.scale({ [name]: wanted });
       return problem;
     },
-    // A cluster is ready already while the pod that was too many still ends.
+    // A cluster already reports `ready` while the surplus pod is still terminating.
     isNoticed: allAreReady,
     wrongAtRest: (status) => [...new Set([...uneven, ...unevenTables(app, status)])],
   };
@@ -37,13 +37,16 @@ function hasChanged({ name, ready }: ServiceStatus, { services }: Status): boole
 }
 
 interface Scaled {
-  /** As it was. */
+  /** The service before it was scaled. */
   readonly service: ServiceStatus;
   readonly count: number;
   readonly lease: Lease;
 }
 
-/** One more, or one less where no service may have more. @throws NothingToHarm */
+/**
+ * Adds one instance, or removes one if no service may grow.
+ * @throws DrillNotApplicable
+ */
 async function scaled(
   { status, control, options, context }: Drilled,
   leaseBy: typeof undoneBy,
@@ -53,7 +56,7 @@ async function scaled(
     inTurn.map((service) => ({ service, count: service.wanted + change })),
   );
   for (const { service, count } of ways) {
-    // First, since this process may be killed at any moment.
+    // The undo is registered first, because this process may be killed at any moment.
     const lease = leaseBy(['scale', `${service.name}=${service.wanted}`, ...options], context.env);
     try {
       await control.scale({ [service.name]: count });
@@ -63,7 +66,7 @@ async function scaled(
         await lease.undo();
         throw error;
       }
-      // Outside of what the file allows.
+      // The count is outside the bounds in the file.
       lease.drop();
     }
   }

@@ -1,11 +1,11 @@
-/** What users do during a drill. */
+/** Adapts a load scenario for drills. */
 import type { Scenario } from '../../load/scenario/scenario.ts';
 import { USERS } from './one-drill.ts';
 
-/** What drills do, for people. */
+/** Completes the refusal to run on an installation without `testing: true`. */
 export const HARM = 'a drill lets parts of it die while it is used';
 
-/** Pause of a user between two requests, so that a short outage is seen; ms. */
+/** The think time is short so that even a brief outage hits some requests, in ms. */
 const THINK = 400;
 
 export function forDrills(scenario: Scenario): Scenario {

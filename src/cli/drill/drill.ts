@@ -1,4 +1,4 @@
-/** `drill`: shows on a running application, with users at work, that nothing is lost when something dies. */
+/** `holdfast drill` injects a fault into a running application under load, and shows whether anything was lost. */
 import { messageOf, UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
 import { drillsOn, type Drill } from '../../drill/drills.ts';
@@ -23,19 +23,19 @@ import { clientOf, placeOf } from '../verb-context.ts';
 import type { VerbContext } from '../verb.ts';
 
 export interface DrillOptions extends ScenarioOptions {
-  /** Lets a node take pods again, for a drill that has been killed. */
+  /** Uncordons a node. This is the undo command of `drain-node`. */
   readonly releaseNode?: string;
-  /** `SERVICE=IMAGE`: puts the image back in place of that of `bad-release`. */
+  /** `SERVICE=IMAGE`: restores an image. This is the undo command of `bad-release`. */
   readonly takeBack?: string;
-  /** Only says which drills there are. */
+  /** Only lists the drills. */
   readonly list?: boolean;
-  /** How long the load goes on before anything happens, and after everything is ready again, such as `5s`. */
+  /** How long the load runs before the fault and after the recovery, such as `5s`. */
   readonly calm: string;
-  /** Also an installation that isn't marked as one to test. */
+  /** Also run on an installation without `testing: true`. */
   readonly yes?: boolean;
 }
 
-/** Runs every drill that the application has something for. */
+/** This name runs every drill that applies to the application. */
 const ALL = 'all';
 /** @returns 0 when nothing was lost, 1 when something was */
 export async function drill(
@@ -75,7 +75,8 @@ async function carriedOut(
   const { onCluster } = await import('./cluster-drill.ts');
   return (options.context === undefined ? here : onCluster)(options, context, work).catch(
     (error: unknown) => {
-      // The users can't be taken out of a database that has not come back. The report of that is not to be lost.
+      // The virtual users cannot be removed from a database that has not recovered. That error must not hide the
+      // drill's report.
       if (result === undefined || result.shown.every(hasPassed)) throw error;
       tell(messageOf(error));
       return result;
@@ -97,7 +98,7 @@ async function releaseNode(node: string, options: DrillOptions, context: VerbCon
   return 0;
 }
 
-/** On the application that runs on this machine. */
+/** Sets up drills for the application that runs on this machine. */
 async function here<Result>(
   options: TestOptions & { readonly calm: number },
   context: VerbContext,

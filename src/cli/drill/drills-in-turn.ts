@@ -1,4 +1,4 @@
-/** Carries drills out, one after the other. */
+/** Runs several drills one after the other. */
 import type { Drill } from '../../drill/drills.ts';
 import type { Shown } from '../../drill/report.ts';
 import { NothingToHarm } from './drill-harm.ts';
@@ -9,8 +9,8 @@ export interface DrillsResult {
 }
 
 /**
- * @param carryOut throws NothingToHarm when the application has nothing for the drill
- * @param tell is called for each that is left out
+ * @param carryOut throws DrillNotApplicable when the application has no target for the drill
+ * @param tell is called for each drill that is skipped
  */
 export async function inTurn(
   drills: readonly Drill[],
@@ -23,7 +23,7 @@ export async function inTurn(
     tell(`  ${name} is left out: ${reason}`);
   };
   for (const drill of drills) {
-    // Of an application that is not whole nothing more can be said.
+    // Further drills would prove nothing on an application that has not recovered.
     const broken = shown.find(({ outcome }) => outcome.notBack !== undefined);
     try {
       if (drill.isDestructive && drills.length > 1)

@@ -1,6 +1,7 @@
 /**
- * Kills the controller of this machine, and starts another one with the shell that it was started with. That is an `up`, which must
- * change nothing: what later calls of `up` took from their shells is known to the running controller alone.
+ * The `kill-controller` drill on a machine kills the controller and starts a new one with the old one's original
+ * environment. That start is an `up`, and it must change nothing. Values that later `up` commands took from their
+ * shells are known only to the running controller, so the drill checks this first.
  */
 import { messageOf, UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
@@ -14,7 +15,7 @@ import { NothingToHarm, type Drilled, type Harm } from './drill-harm.ts';
 import { undoneBy } from './lease.ts';
 import { changeByPlan, changeByStart } from './restart-change.ts';
 
-/** How long there is no controller; ms. */
+/** How long the application runs without a controller, in ms. */
 const WITHOUT_CONTROLLER = 3_000;
 
 export interface ControlledPlace {
@@ -24,12 +25,12 @@ export interface ControlledPlace {
   readonly control: MachineControl;
 }
 
-/** @throws NothingToHarm */
+/** @throws DrillNotApplicable */
 export async function killController(place: ControlledPlace, { options, context }: Drilled): Promise<Harm> {
   await replaceable(place);
   return {
     act: async () => {
-      // Again, since the users have been at work for a while.
+      // The check is repeated, because the load has run for a while since the first one.
       const controller = await replaceable(place);
       const lease = undoneBy(['up', '--detach', ...options], controller.env);
       process.kill(controller.pid, 'SIGKILL');
@@ -39,7 +40,10 @@ export async function killController(place: ControlledPlace, { options, context 
   };
 }
 
-/** The controller, if another one would go on where it is. @throws NothingToHarm */
+/**
+ * Returns the controller's process, provided that a new controller would change nothing.
+ * @throws DrillNotApplicable
+ */
 async function replaceable(place: ControlledPlace): Promise<StartedProcess> {
   const controller = holderOf(place.state.lock);
   if (controller?.command.includes('controller') !== true)

@@ -1,22 +1,25 @@
-/** What is done to an application for a time only is undone also when the process that did it has been killed. */
+/** Undoes a temporary change to an application, even if the process that made it is killed. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { ownProgram } from '../../base/own-program.ts';
 
 export interface Lease {
-  /** Undoes it now. @returns the exit code of the verb */
+  /**
+   * Runs the undo command now.
+   * @returns its exit code
+   */
   undo(): Promise<number | null>;
-  /** Nothing was done, so nothing is undone. */
+  /** Cancels the undo command, because the change was never made. */
   drop(): void;
 }
 
 /**
- * A small process waits until it is told to, or this process has ended, however that was. Then it runs a verb.
- * @param env of the verb
+ * Starts a small process that runs a `holdfast` command when `undo` is called or when this process dies.
+ * @param env the command's environment
  */
 export function undoneBy(verb: readonly string[], env: Readonly<Record<string, string | undefined>>): Lease {
-  // The kernel closes the pipe with this process.
+  // The shell waits for the pipe to close, which the kernel also does when this process dies.
   const args = ['-c', 'read -r _; exec "$@"', 'sh', process.execPath, ownProgram, ...verb];
   const child = spawn('/bin/sh', args, { stdio: ['pipe', 'ignore', 'ignore'], detached: true, env });
   const ended = once(child, 'exit') as Promise<[number | null]>;
@@ -34,9 +37,9 @@ export function undoneBy(verb: readonly string[], env: Readonly<Record<string, s
 }
 
 /**
- * Undoes it after `work`, however that ends.
- * @param notUndone what is told when the verb fails
- * @returns what went wrong
+ * Runs `work` and then the undo command, however `work` ends.
+ * @param notUndone the message for a failed undo
+ * @returns a description of what went wrong
  */
 export async function undoneAfter(
   lease: Lease,

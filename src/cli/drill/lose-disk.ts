@@ -1,4 +1,4 @@
-/** The drill in which the primary loses its disk. A platform only says how a disk is lost. */
+/** The `lose-disk` drill destroys the primary's disk. Each platform only supplies the way to lose a disk. */
 import { sleep } from '../../base/sleep.ts';
 import type { Status } from '../../controller/status.ts';
 import type { Lease } from '../../database/replication/lease.ts';
@@ -10,16 +10,16 @@ import { NothingToHarm, untilWritten, type Drilled, type Harm } from './drill-ha
 
 /** The disk of one member. */
 export interface MemberDisk extends Pick<Harm, 'finish'> {
-  /** Kills the member and takes its data away. Resolves with what went wrong. */
+  /** Kills the member and takes its data away. Resolves with a description of what went wrong, if anything. */
   readonly lose: () => Promise<string | undefined>;
-  /** Whether the member has come back on other data than it had. */
+  /** Whether the member has come back with a new data folder. */
   readonly isReplaced: () => Promise<boolean>;
 }
 
 /** A clone takes longer than any other recovery, since it copies all data. */
 const CLONE_TIMEOUT_MS = 600_000;
 
-/** @throws NothingToHarm unless the database can lose a disk without losing data */
+/** @throws DrillNotApplicable unless the database can lose a disk without losing data */
 export async function loseDisk(
   diskOf: (member: DatabaseMember) => MemberDisk,
   drilled: Drilled,
@@ -34,7 +34,7 @@ export async function loseDisk(
   const found = { moved: [] as string[], lost: [] };
   return {
     act: async () => {
-      // Users have been at work for a while since the first check, and this fault can't be undone.
+      // The load has run for a while since the first check, and this fault cannot be undone.
       const [database, now] = [await databaseNow(drilled), await lease()];
       const change = now.primary === victim.id ? whyNotRedundant(database, now) : 'The primary has changed.';
       if (change !== undefined) return `no disk was lost. ${change}`;
@@ -75,7 +75,7 @@ async function untilRecloned(
     if (!(await disk.isReplaced())) return `${victim.id} has not come back with a clone`;
     const database = await databaseNow(drilled);
     const now = database?.members?.find(({ id }) => id === victim.id);
-    // Only a machine's status tells positions.
+    // Only the status on a machine includes positions.
     if (victim.gtid !== undefined && !(sequenceIn(now?.gtid) > sequenceIn(victim.gtid)))
       return `${victim.id} has not caught up`;
     return whyNotRedundant(database, await lease());

@@ -1,4 +1,7 @@
-/** A member's disk on this machine. Its data is only moved aside, so a drill that fails has destroyed nothing. */
+/**
+ * Takes a database member's disk away on this machine. The data is only moved aside, so a failed drill destroys
+ * nothing.
+ */
 import { existsSync, mkdtempSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -19,7 +22,7 @@ export function machineDisk(state: StateFolder, id: string, agent: number): Memb
     lose: async () => {
       if (identify(agent) === undefined) return `${id} was gone before it could lose its disk`;
       aside = mkdtempSync(join(folder, 'lost-disk-'));
-      // The files move first and without a pause, so that the agent which is started next can't find them.
+      // The files are moved synchronously before the kill, so that the restarted agent cannot find them.
       try {
         for (const path of [data, ...[historyFile(folder)].filter(existsSync)])
           renameSync(path, join(aside, basename(path)));

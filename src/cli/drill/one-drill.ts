@@ -1,4 +1,4 @@
-/** Carries one drill out on an application. */
+/** Runs one drill: starts the users and the numbered writes, injects the fault, and collects the results. */
 import { defined } from '../../base/defined.ts';
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { hasSeveralServers } from '../../app/several-servers.ts';
@@ -18,17 +18,17 @@ import { NothingToHarm, type Drilled, type DrillPlace, type Harm } from './drill
 import { print } from '../output.ts';
 import { whatMoved, whatWasLost } from './what-moved.ts';
 
-/** Until a server may follow the primary; ms. */
+/** How long to wait for a standby before the fault, in ms. */
 const STANDBY_TIMEOUT = 60_000;
 const LOOK_INTERVAL = 100;
 
-/** Enough for each instance to have some, and light for any machine. */
+/** This is enough for every instance to have some users, and a light load for any machine. */
 export const USERS = 40;
 
-/** @throws NothingToHarm before anything is done */
+/** @throws DrillNotApplicable before anything has been done */
 export async function oneDrill(drill: Drill, place: DrillPlace): Promise<Shown> {
   const { load } = place;
-  // With sessions of their own: those of an earlier drill may have been lost.
+  // Each drill starts new users, because an earlier drill may have lost sessions.
   const problems = await load.startUsers(USERS);
   try {
     if (problems.length > 0)
@@ -54,7 +54,7 @@ async function withWrites(drill: Drill, place: DrillPlace): Promise<Shown> {
   } finally {
     const note = await harm.finish?.(shown !== undefined && hasPassed(shown)).catch(messageOf);
     if (note !== undefined) print(place.context, `  ${note}`, 'stderr');
-    // What the drill has found counts more.
+    // A failed cleanup must not hide the drill's result.
     await writes?.end(place.interrupted).catch((error: unknown) => {
       print(
         place.context,
@@ -79,7 +79,7 @@ async function writesFor(
   return new LedgerWrites(await place.ledger());
 }
 
-/** Servers are ready a little before one of them may follow the primary. */
+/** Waits for a standby. The servers are ready slightly before one of them can be promoted. */
 async function untilSafe({ database }: Status, { lease, interrupted }: DrillPlace): Promise<void> {
   if (!hasSeveralServers(database)) return;
   const limit = AbortSignal.any([interrupted, AbortSignal.timeout(STANDBY_TIMEOUT)]);

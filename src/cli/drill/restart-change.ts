@@ -1,4 +1,4 @@
-/** Why another controller would not go on where the running one is, with what to do about it. Pure. */
+/** Explains why a new controller would change the application, and what to do about it. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/model.ts';
 import type { PhasePlan } from '../../controller/phase.ts';
@@ -8,11 +8,11 @@ import { shellVariables } from '../shell-values.ts';
 const START_ANEW = 'holdfast down, then holdfast up --detach';
 
 export interface Start {
-  /** What the file says. */
+  /** The application as the file defines it now. */
   readonly app: App;
-  /** As it is stored. */
+  /** The active version, as it is stored. */
   readonly inForce: App | undefined;
-  /** That the running controller was started with. */
+  /** The environment that the running controller was started with. */
   readonly shell: Readonly<Record<string, string>>;
 }
 
@@ -24,9 +24,9 @@ export function changeByStart({ app, inForce, shell }: Start): string | undefine
   return `another controller would lack ${missing.join(', ')}, which this one got after its start; start it anew: ${START_ANEW}`;
 }
 
-/** @param phases what `up` would do with the shell that the running controller was started with */
+/** @param phases what `up` would do with the running controller's original environment */
 export function changeByPlan(phases: readonly PhasePlan[]): string | undefined {
-  // Each `up` admits the file, also one that is in force; and a contract comes with any controller.
+  // Every `up` admits the file, even the active one, and any controller would apply a pending contract.
   const step = phases
     .flatMap(({ steps }) => steps)
     .find(({ kind }) => kind !== 'admit' && kind !== 'contract');

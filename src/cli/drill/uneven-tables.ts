@@ -1,13 +1,18 @@
-/** Whether owner tables are as even as `steady` promises: at rest no instance has two slots more than another. Pure. */
+/**
+ * Checks the promise of `steady` owner tables: at rest, the slot counts of two instances differ by one at most. Pure.
+ */
 import type { App } from '../../app/model.ts';
 import type { Status } from '../../controller/status.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 
-/** @param status with everything ready. @returns a sentence for each table that is not */
+/**
+ * @param status a status in which everything is ready
+ * @returns a sentence for each uneven table
+ */
 export function unevenTables(app: Pick<App, 'services'>, { services }: Pick<Status, 'services'>): string[] {
   return services.flatMap(({ name, instances }) => {
     const isSteady = app.services.some((one) => one.name === name && one.stateful?.table === 'steady');
-    // Who warms up is meant to have less.
+    // An instance that is warming up is meant to have fewer slots.
     if (!isSteady || instances.some(({ warm }) => warm !== undefined)) return [];
     const slots = instances.flatMap(({ state, share }) =>
       state === 'ready' && share !== undefined ? [Math.round(share * SLOTS)] : [],

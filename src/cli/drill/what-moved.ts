@@ -1,4 +1,4 @@
-/** What a drill has changed in an application, by its status before and after. Pure. */
+/** Compares the status before and after a drill, to report what has moved and what was lost. Pure. */
 import type { ServiceStatus, Status } from '../../controller/status.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 
@@ -15,7 +15,7 @@ function movedWrites(before: Status, { database }: Status): string[] {
   return [was.id === now.id ? `${now.id} was started again` : `${now.id} takes the writes, after ${was.id}`];
 }
 
-/** Sessions that the application itself says that nobody has any more. */
+/** Returns the session losses that the application itself has recorded. */
 export function whatWasLost(before: Status, after: Status): string[] {
   return after.services.flatMap(({ name, epoch, lost }) => {
     const known = earlier(before, name)?.epoch ?? epoch ?? 0;
@@ -38,7 +38,7 @@ function movedIn(before: ServiceStatus | undefined, { instances }: ServiceStatus
   return [...now, ...[...known.keys()].map((id) => `${id} has ended`)];
 }
 
-/** Shares that differ by less are the same to people. */
+/** A smaller change of a share is not worth reporting. */
 const SAME_SHARE = 0.01;
 
 function shareWords(before = 0, after = 0): string {

@@ -25,7 +25,7 @@ export async function clusterLedger(options: CommonOptions, context: VerbContext
   const token = secret('token');
   return new Ledger({
     url: objectPath(RESOURCE_TYPES.Service, { ...service, name: `${service.name}:http` }, 'proxy'),
-    // API servers write paths down, and so the token is not in them.
+    // The token goes in a header, because API servers write paths to their audit log.
     fetch: async (path, { method, headers, ...request }) =>
       withReason(
         await client.open(method, path, { ...request, headers: { ...headers, [TOKEN_HEADER]: token } }),
@@ -56,7 +56,7 @@ async function find(options: CommonOptions, context: VerbContext): Promise<Found
   return { client, service, secret: (key) => Buffer.from(found.data?.[key] ?? '', 'base64').toString() };
 }
 
-/** Says as the ledger does why the API server has refused. */
+/** Converts an error of the API server to the form of the ledger's own errors. */
 async function withReason(response: Response): Promise<Response> {
   if (response.ok) return response;
   const { status } = response;

@@ -1,4 +1,4 @@
-/** The verbs of `ledger`, as they are written on the command line. */
+/** Defines the `holdfast ledger` commands. */
 import { InvalidArgumentError, type Command } from 'commander';
 import type { LedgerAppendOptions, LedgerProveOptions, LedgerTailOptions } from './ledger.ts';
 import type { NewOriginOptions } from './ledger-new-origin.ts';
@@ -8,7 +8,7 @@ import type { AddVerb, CommonOptions } from '../verb.ts';
 const LOG = 'the name of the log';
 const ENTRY = 'the number of the entry';
 
-/** `onCluster` gives a verb the options for a cluster. */
+/** `onCluster` adds `--context` and `--namespace` to a command. */
 export function addLedger(ledger: Command, addVerb: AddVerb, onCluster: (command: Command) => Command): void {
   const add: AddVerb = (...verb) => onCluster(addVerb(...verb));
   add<LedgerAppendOptions>(

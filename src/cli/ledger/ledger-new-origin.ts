@@ -1,4 +1,7 @@
-/** `ledger new-origin` lets logs continue from what the database has, after it has named the receipts that this gives up. */
+/**
+ * `holdfast ledger new-origin` lets logs continue from what the database has now. It first names the receipts that this
+ * gives up.
+ */
 import { OperationError, UserError } from '../../base/errors.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { parseCheckpoint } from '../../ledger/checkpoint.ts';
@@ -20,7 +23,7 @@ interface Ending {
   readonly divergence: Divergence | undefined;
 }
 
-/** @param named the logs; by default those that were shortened or changed */
+/** @param named the logs; the default is those that were truncated or changed */
 export async function ledgerNewOrigin(
   named: readonly string[],
   options: NewOriginOptions,

@@ -1,4 +1,4 @@
-/** `ledger serve`: a process of the ledger, on a machine or in a pod. */
+/** `holdfast ledger serve` runs a ledger process, on a machine or in a pod. */
 import { UserError } from '../../base/errors.ts';
 import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
@@ -7,7 +7,7 @@ import { runLedger } from '../../ledger/service/run-ledger.ts';
 import { print } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
-/** Runs until a signal ends it. */
+/** Runs until it is signalled. */
 export async function ledgerServe(_options: CommonOptions, context: VerbContext): Promise<number> {
   const log = (text: string): void => print(context, `${new Date().toISOString()} ${text}`);
   const settings = ledgerSettings(context.env);
@@ -15,7 +15,7 @@ export async function ledgerServe(_options: CommonOptions, context: VerbContext)
   return 0;
 }
 
-/** In a folder, or in a ConfigMap of the pod's namespace. */
+/** Checkpoints are stored in a folder on a machine, and in a ConfigMap on a cluster. */
 async function checkpointsIn({ env }: VerbContext): Promise<CheckpointStore> {
   const { HOLDFAST_LEDGER_CHECKPOINTS: folder, HOLDFAST_LEDGER_CONFIG_MAP: map } = env;
   if (map !== undefined) {

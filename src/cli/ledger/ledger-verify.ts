@@ -33,7 +33,7 @@ interface Call {
   readonly context: VerbContext;
 }
 
-/** @returns 0 when the log is whole and unchanged, 1 when it is not */
+/** @returns 0 when the log is complete and unchanged, 1 when it is not */
 export async function ledgerVerify(
   log: string,
   options: LedgerVerifyOptions,
@@ -121,7 +121,7 @@ function verdict(
   ].join('\n');
 }
 
-/** Checks the signatures with the key that is named, or with the application's own, but never with one that the ledger tells. */
+/** Checks the signatures with the given key or the application's own, and never with a key that the ledger reports. */
 async function opened(notes: readonly string[], call: Call): Promise<Checkpoint[]> {
   if (notes.length === 0) return [];
   const keyOf = await publicKeys(call);

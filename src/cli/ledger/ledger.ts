@@ -1,4 +1,4 @@
-/** `ledger append`, `tail`, `prove`, `checkpoint`, `key`, `erase`: the application's logs from the command line. */
+/** `holdfast ledger append`, `tail`, `prove`, `checkpoint`, `key` and `erase`. */
 import { isUtf8 } from 'node:buffer';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { printable } from '../../base/format.ts';
@@ -24,10 +24,10 @@ export interface LedgerProveOptions extends CommonOptions {
   readonly size?: number;
 }
 
-/** How many entries `tail` begins with. */
+/** By default `tail` starts with this many entries. */
 const LAST = 10;
 
-/** The payload is what comes on standard input, every byte of it. */
+/** The payload is standard input, byte for byte. */
 export async function ledgerAppend(
   log: string,
   { key, ...options }: LedgerAppendOptions,
@@ -89,7 +89,7 @@ export async function ledgerTail(
   return 0;
 }
 
-/** A log begins with its first entry: until then it has none. */
+/** A log does not exist before its first entry, so 404 means that it is empty. */
 async function sizeOf(ledger: Ledger, log: string): Promise<number> {
   const { size } = await ledger.state(log).catch((error: unknown) => {
     if (error instanceof LedgerRefusedError && error.cause === 404) return { size: 0 };
@@ -126,7 +126,7 @@ export async function ledgerCheckpoint(
 export async function ledgerKey(log: string, options: CommonOptions, context: VerbContext): Promise<number> {
   const ledger = await ledgerOf(options, context);
   const { publicKey } = await ledger.state(log).catch(asUserError);
-  // The ledger says why it does not sign a log that has no key.
+  // For a log without a key, requesting a checkpoint makes the ledger say why it does not sign.
   if (!publicKey) await ledger.checkpoint(log).catch(asUserError);
   if (options.json === true) printJson(context, { log, publicKey });
   else print(context, publicKey);
@@ -155,7 +155,7 @@ function numberOf(text: string): number {
   throw new UserError(`an entry has a number from 1 on, not ${JSON.stringify(text)}`);
 }
 
-/** What the ledger refuses is the caller's mistake, unless the reason is that a log was changed. */
+/** A refusal by the ledger is the caller's mistake, unless the reason is that a log was changed. */
 export function asUserError(error: unknown): never {
   if (error instanceof LedgerRefusedError && error.cause === 409) throw new OperationError(error.message);
   const isTheirs = error instanceof LedgerRefusedError || error instanceof LedgerConflictError;

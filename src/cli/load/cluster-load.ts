@@ -1,4 +1,4 @@
-/** Users who are played in a pod of the application's cluster, for a verb that runs elsewhere. */
+/** Runs the virtual users in a pod of the application's cluster, and controls them through the API server. */
 import { randomBytes } from 'node:crypto';
 import { abortable } from '../../base/abortable.ts';
 import type { App } from '../../app/model.ts';
@@ -24,13 +24,16 @@ export interface ClusterUsers extends Omit<Play, 'url'> {
 
 export interface ClusterLoad {
   readonly ask: Ask<PlayCalls>;
-  /** As it is played. */
+  /** The scenario as the pod runs it. */
   readonly scenario: Scenario;
-  /** Where the pod is. */
+  /** The node that the pod runs on. */
   readonly node: string | undefined;
 }
 
-/** Calls `work` with the users in the database, none of whom has started yet. However it ends, they leave, and the pod goes. */
+/**
+ * Starts the pod and calls `work` once the users exist in the database. However it ends, the users and the pod are
+ * removed.
+ */
 export async function withClusterLoad<Result>(
   { scenario, isGuessed, ...place }: ClusterUsers,
   context: VerbContext,
@@ -39,7 +42,7 @@ export async function withClusterLoad<Result>(
   if (scenario.note !== undefined) print(context, scenario.note, 'stderr');
   const { interrupted, hurried } = context;
   const token = randomBytes(TOKEN_BYTES).toString('base64url');
-  // As services reach each other: HTTP also where users have HTTPS.
+  // Traffic inside the cluster is plain HTTP, even where real users get HTTPS.
   const play: Play = { scenario, isGuessed, url: `http://${namesOf(place.app.name).router}` };
   const files = { token, 'play.json': JSON.stringify(play) };
   const pod = await startLoadPod({ ...place, files, signal: interrupted }).catch((error: unknown) => {
@@ -62,7 +65,7 @@ async function withPlay<Result>(
   { ask, pod, interrupted, hurried }: Asked,
   work: (load: ClusterLoad) => Promise<Result>,
 ): Promise<Result> {
-  // It is asked all the time, by which the pod sees that somebody is there.
+  // This call is polled continuously, which also tells the pod that its client is still alive.
   const over = ask('over');
   over.catch(() => undefined);
   const finish = (): void => void ask('finish').catch(() => undefined);
@@ -74,12 +77,12 @@ async function withPlay<Result>(
     await over;
     return result;
   } catch (error) {
-    // Whatever was asked last may have been given up.
+    // After an interrupt, the error only says that the last call was cancelled.
     throw interrupted.aborted ? new Interrupted() : error;
   } finally {
     interrupted.removeEventListener('abort', finish);
     finish();
-    // Whoever is in a hurry does not wait until every user has said that she goes: the pod sees to it.
+    // A second Ctrl-C does not wait for the users to log out. The pod finishes that by itself.
     await abortable(over, hurried).catch(() => undefined);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * `load`: plays the users of an application in a pod of its cluster, as `capacity` and `drill` ask it to. When nobody asks
- * any more, the users leave by themselves.
+ * `holdfast load` runs the virtual users of `capacity` and `drill` in a pod. When its client stops polling, it removes
+ * the users and exits.
  */
 import { createAdaptorServer } from '@hono/node-server';
 import { once } from 'node:events';
@@ -18,13 +18,13 @@ import { playedCalls, type Playing } from './played-calls.ts';
 import { withUsers } from './played-users.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
-/** Whoever asks is given up a little later than it gives up itself; ms. */
+/** The pod gives up on its client slightly later than the client gives up on the pod, in ms. */
 const SILENT_AFTER = LOST_AFTER + 5_000;
 const LOOK_INTERVAL = 1_000;
-/** For the last answer to be fetched; ms. */
+/** The server stays up this many ms longer, so that the client can fetch the last result. */
 const LINGER = 2_000;
 
-/** It is told everything by the files in HOLDFAST_LOAD_FOLDER, and by DATABASE_URL. */
+/** The settings come from the files in HOLDFAST_LOAD_FOLDER and from DATABASE_URL. */
 export async function load(_options: CommonOptions, context: VerbContext): Promise<number> {
   const folder = context.env['HOLDFAST_LOAD_FOLDER'];
   if (folder === undefined)
@@ -37,7 +37,7 @@ export async function load(_options: CommonOptions, context: VerbContext): Promi
   const playing = Promise.withResolvers<Playing>();
   const over = played(JSON.parse(play ?? '') as Play, { ...context, interrupted }, playing.resolve);
   over.catch(playing.reject);
-  // Whoever asks hears of it.
+  // The error reaches the client through its next call.
   playing.promise.catch(() => undefined);
   const calls = playedCalls({
     playing: playing.promise,
@@ -67,7 +67,7 @@ export async function load(_options: CommonOptions, context: VerbContext): Promi
   }
 }
 
-/** From the first user in the database until the last has left. */
+/** Resolves when the users have been created, used and removed again. */
 async function played(
   { scenario: wanted, isGuessed, url }: Play,
   { env, interrupted, hurried, stderr }: VerbContext,

@@ -1,4 +1,4 @@
-/** What the pod that plays users is asked, carried out. */
+/** Implements the remote calls of the load pod. */
 import { UserError } from '../../base/errors.ts';
 import { watchFor } from '../../database/activity/database-watch.ts';
 import { watchProof } from '../../database/activity/watch-request.ts';
@@ -19,12 +19,12 @@ export interface Playing {
 }
 
 export interface PlayedPart {
-  /** Once the users are in the database. */
+  /** Resolves once the users exist in the database. */
   readonly playing: Promise<Playing>;
-  /** Settled when everybody has left. */
+  /** Settles when all users have been removed. */
   readonly over: Promise<void>;
   readonly finish: () => void;
-  /** DATABASE_URL is that of the migrator's account. */
+  /** Its DATABASE_URL uses the migrator's account. */
   readonly context: Pick<VerbContext, 'env' | 'interrupted'>;
 }
 
@@ -59,7 +59,7 @@ export function playedCalls({ playing, over, finish, context }: PlayedPart): Pla
 
 type WriteCalls = Pick<PlayCalls, 'startWrites' | 'nextWrite' | 'lostWrites' | 'endWrites'>;
 
-/** @param over ends the writes also when the verb is gone, which would have asked for that */
+/** @param over also stops the writes when the client is gone and can no longer request that */
 function writeCalls(database: () => string, over: AbortSignal): WriteCalls {
   let current: NumberedWrites | undefined;
   const writes = (): NumberedWrites => {
@@ -71,7 +71,7 @@ function writeCalls(database: () => string, over: AbortSignal): WriteCalls {
     current = undefined;
     await ending?.end();
   };
-  // Nobody is left to hear of a schema that stays; the next drill makes it anew.
+  // There is no client left to report a failure to. The next drill recreates the schema.
   over.addEventListener('abort', () => void endWrites().catch(() => undefined), { once: true });
   return {
     startWrites: () => writes().start(),

@@ -1,14 +1,14 @@
-/** Plays the users of an application, and sees to it that nothing of them is left. */
+/** Runs the virtual users of an application, and makes sure that nothing of them is left afterwards. */
 import { availableParallelism } from 'node:os';
 import { Load } from '../../load/load.ts';
 import { withData } from '../../load/prepared-data.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
 import { ownProgram } from '../../base/own-program.ts';
 
-/** One process makes load for this many processors: it is light beside what it asks for. */
+/** One load process per this many CPUs is enough, because sending a request costs far less than serving it. */
 const PROCESSORS_FOR_ONE = 4;
 
-/** Where users reach the application, and the database that they are in; its URL holds a password. */
+/** The application's URL, and the database in which the users are created. The database URL contains a password. */
 export interface PlayedPlace {
   readonly url: string;
   readonly database?: { readonly writer: string };
@@ -17,14 +17,14 @@ export interface PlayedPlace {
 export interface UsersPlace {
   readonly scenario: Scenario;
   readonly tested: PlayedPlace;
-  /** Aborted when it is to end, and when it is to end at once. */
+  /** `interrupted` stops the load in order, and `hurried` stops it at once. */
   readonly interrupted: AbortSignal;
   readonly hurried: AbortSignal;
-  /** Where people are told what goes on. */
+  /** Receives progress messages. */
   readonly stderr: { write(text: string): unknown };
 }
 
-/** Calls `work` with the users in the database, none of whom has started yet. However it ends, they leave. */
+/** Calls `work` once the users exist in the database. However it ends, they are logged out and removed. */
 export async function withUsers<Result>(
   place: UsersPlace,
   work: (load: Load) => Promise<Result>,
@@ -35,7 +35,7 @@ export async function withUsers<Result>(
     const load = startLoad(scenario, tested.url);
     const stop = (): void => load.stop();
     interrupted.addEventListener('abort', stop);
-    // While the users were added to the database.
+    // The interrupt may have arrived while the users were being inserted.
     if (interrupted.aborted) stop();
     try {
       return await work(load);
@@ -46,7 +46,7 @@ export async function withUsers<Result>(
   });
 }
 
-/** Whoever is in a hurry does not wait until every user has said that she goes. */
+/** A second Ctrl-C does not wait for the users to log out. */
 async function ended(load: Load, place: UsersPlace): Promise<void> {
   const { hurried } = place;
   const close = (): void => void load.close();

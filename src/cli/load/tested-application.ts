@@ -10,28 +10,31 @@ import { describeProblems } from '../output.ts';
 import { controlOf, requireRunning } from '../verb-context.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
-/** How long a change that is under way may take; ms. */
+/** How long to wait for a change that is in progress, in ms. */
 const READY_TIMEOUT = 30_000;
 
 export interface TestedApplication {
-  /** As its users have it. */
+  /** The URL that real users use. */
   readonly url: string;
-  /** As they are now: the load may bring more instances, or end a server. */
+  /** Returns the current processes. The load may add instances or crash a server. */
   readonly parts: () => Promise<readonly Part[]>;
   readonly database?: TestedDatabase;
 }
 
-/** Both URLs hold passwords. */
+/** Both URLs contain passwords. */
 export interface TestedDatabase {
-  /** Of an account that may change rows. */
+  /** The URL of an account that may change rows. */
   readonly writer: string;
-  /** Of one that sees all connections. */
+  /** The URL of an account that sees all connections. */
   readonly watcher: string;
-  /** Of the services, when each has one of its own. */
+  /** The services' accounts, if each service has its own. */
   readonly accounts?: readonly string[];
 }
 
-/** @param what is done to it, for people. @throws UserError unless it is marked as an installation to test, or `yes` */
+/**
+ * @param what says what the test does to the application
+ * @throws UserError unless the file has `testing: true` or `yes` is set
+ */
 export function requireForTests({ name, testing }: App, yes: boolean | undefined, what: string): void {
   if (testing || yes === true) return;
   throw new UserError(
@@ -50,7 +53,7 @@ export async function testedApplication(
   const { url } = status;
   if (url === null) throw new UserError('the application has no URL, so it has no users');
   const control = await controlOf(options, context);
-  // Its controller may just be away.
+  // The controller may be restarting.
   const parts = async (): Promise<Part[]> =>
     partsOf((await control.status().catch(() => undefined)) ?? status);
   if (app.database === undefined) return { url, parts };
@@ -61,7 +64,7 @@ export async function testedApplication(
   return { url, parts, database };
 }
 
-/** Of an application that is being changed nothing can be measured. */
+/** Waits until the application is ready, because nothing can be measured during a change. */
 export async function readyStatus(options: CommonOptions, context: VerbContext): Promise<ShownStatus> {
   const control = await controlOf(options, context);
   const limit = AbortSignal.any([context.interrupted, AbortSignal.timeout(READY_TIMEOUT)]);

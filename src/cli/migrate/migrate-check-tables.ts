@@ -1,4 +1,4 @@
-/** `migrate check-tables`: which tables of a live database are unsafe on several servers. */
+/** `holdfast migrate check-tables` lists the tables of a live database that are unsafe on several servers. */
 import type { RowDataPacket } from 'mysql2/promise';
 import { UserError } from '../../base/errors.ts';
 import { migratorUser } from '../../database/accounts.ts';

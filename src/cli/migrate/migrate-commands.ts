@@ -1,4 +1,4 @@
-/** The verbs of `migrate`, as they are written on the command line. */
+/** Defines the `holdfast migrate` commands. */
 import type { Command } from 'commander';
 import { UserError } from '../../base/errors.ts';
 import type { Located } from '../application-database.ts';
@@ -21,7 +21,7 @@ interface WithFolder extends CommonOptions {
   readonly folder?: string;
 }
 
-/** Adds the verbs to `migrate`; `onCluster` gives a verb the options for a cluster. */
+/** `onCluster` adds `--context` and `--namespace` to a command. */
 export function addMigrate(migrate: Command, add: AddVerb, onCluster: (command: Command) => Command): void {
   onCluster(
     add<MigrateRunOptions>(
@@ -131,7 +131,7 @@ function addLint(migrate: Command, add: AddVerb): void {
     .option('--anew', 'leave out what the file has so far');
 }
 
-/** For databases that Holdfast has not migrated so far. */
+/** Adds the commands for a database that Holdfast has not migrated before. */
 function addBeginning(migrate: Command, add: AddVerb): void {
   add<MigrateTakeOverOptions>(
     `take-over ${anywhere}`,
@@ -158,7 +158,7 @@ function addBeginning(migrate: Command, add: AddVerb): void {
     .option('--despite-differences', 'also when the schema is not what these files lead to');
 }
 
-/** The options with the folder that was written without its name. */
+/** Merges a positional folder argument into the options. */
 function placed<Options extends WithFolder>(options: Options, [path]: readonly string[]): Options {
   if (path === undefined) return options;
   if (options.folder !== undefined) throw new UserError('write the folder once, with --folder or without');

@@ -1,4 +1,4 @@
-/** What the verbs of `migrate` need that work on a database alone, with DATABASE_URL and a folder. */
+/** Helpers for the `migrate` commands that work with DATABASE_URL and a folder, without an application. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { OperationError, UserError } from '../../base/errors.ts';
@@ -10,29 +10,38 @@ import { readMigrations } from '../../migration/source.ts';
 import { print } from '../output.ts';
 import type { VerbContext } from '../verb.ts';
 
-/** Kubernetes shows the last 2,048 bytes of a container's output as the reason of its end. */
+/** Kubernetes keeps the last 2,048 bytes of a container's output as its termination message. */
 const mostBytes = 1_900;
 
-/** The database in DATABASE_URL. @throws UserError without it */
+/**
+ * Returns DATABASE_URL.
+ * @throws UserError when it is not set
+ */
 export function databaseUrl({ env }: VerbContext): string {
   const url = env['DATABASE_URL'] ?? '';
   if (url === '') throw new UserError('with a folder the database is named by the variable DATABASE_URL');
   return url;
 }
 
-/** The replicas that a backfill must not leave behind: the URLs in REPLICA_URLS, between spaces. @throws UserError */
+/**
+ * Returns the space-separated URLs in REPLICA_URLS: the replicas whose lag throttles a backfill.
+ * @throws UserError
+ */
 export function replicaUrls({ env }: Pick<VerbContext, 'env'>): string[] {
   return separateUrls(env['REPLICA_URLS'] ?? '');
 }
 
-/** The migrations of a folder; what the reader should know of it is printed to stderr. @throws UserError */
+/**
+ * Reads the migrations in a folder, and prints any notes about them to stderr.
+ * @throws UserError
+ */
 export async function readSet(folder: string, context: VerbContext): Promise<MigrationSet> {
   const set = await readMigrations(folder);
   for (const note of set.notes) print(context, note, 'stderr');
   return set;
 }
 
-/** Where a shadow is made, and what it tells is kept: below XDG_CACHE_HOME or ~/.cache. */
+/** Says where shadow databases are created, and where their results are cached (under XDG_CACHE_HOME or ~/.cache). */
 export function shadowSettings({ env }: VerbContext): ShadowSettings {
   const home = env['HOME'] ?? '';
   const caches = env['XDG_CACHE_HOME'] ?? (home === '' ? '' : join(home, '.cache'));
@@ -43,7 +52,7 @@ export function shadowSettings({ env }: VerbContext): ShadowSettings {
   };
 }
 
-/** Its errors say by their kind whether another try makes sense, and fit into a termination message. */
+/** Runs `work` so that the exit code tells a Job whether to retry, and the message fits into a termination message. */
 export async function endingClearly(context: VerbContext, work: () => Promise<number>): Promise<number> {
   try {
     return await work();
@@ -58,7 +67,7 @@ export async function endingClearly(context: VerbContext, work: () => Promise<nu
 function shortened(text: string): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= mostBytes) return text;
-  // A character that was cut in two is left out.
+  // A character that was cut in two is dropped.
   return `${bytes
     .subarray(0, mostBytes)
     .toString()

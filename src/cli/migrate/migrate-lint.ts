@@ -1,4 +1,4 @@
-/** `migrate lint`: what the pending migrations would do to the version that runs. */
+/** `holdfast migrate lint` shows what the pending migrations would do to the running version. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode, UserError } from '../../base/errors.ts';
@@ -14,11 +14,11 @@ import type { VerbContext } from '../verb.ts';
 import { namedTopology, topologyOfFolder, type TopologyOptions } from './topology-option.ts';
 
 export interface MigrateLintOptions extends TopologyOptions {
-  /** The file of a recording. */
+  /** The path of a recording. */
   readonly recording?: string;
-  /** Without DATABASE_URL: the version up to which files count as applied. */
+  /** Without DATABASE_URL, files up to this version count as applied. */
   readonly from?: string;
-  /** Prints workflow commands for GitHub besides. */
+  /** Also prints annotations for GitHub Actions. */
   readonly github?: boolean;
 }
 
@@ -56,7 +56,7 @@ async function lint(folder: string, options: MigrateLintOptions, context: VerbCo
   });
 }
 
-/** What says which files are applied. */
+/** Returns the source that says which files are applied: the database, or `--from`. */
 function beginning({ from }: MigrateLintOptions, { env }: VerbContext): Pick<LintOptions, 'url' | 'from'> {
   const url = env['DATABASE_URL'] ?? '';
   if (url === '') return from === undefined ? {} : { from };
@@ -83,7 +83,7 @@ function annotate(
   for (const line of lines) print(context, line, json ? 'stderr' : 'stdout');
 }
 
-/** The one that is named, or that lies in the folder. */
+/** Returns the recording that was named, or else the one in the migrations folder. */
 async function recordingFor(
   folder: string,
   { recording: path, from }: MigrateLintOptions,

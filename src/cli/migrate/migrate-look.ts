@@ -1,4 +1,4 @@
-/** `migrate plan` and `verify`: what would be done, and whether the schema is what was done. */
+/** `holdfast migrate plan` and `verify` preview the pending migrations and check the schema for drift. */
 import { describeDifference } from '../../migration/schema-difference.ts';
 import { previewMigrations, type Preview, type PreviewedStatement } from '../../migration/preview.ts';
 import { readMigrations } from '../../migration/source.ts';
@@ -7,7 +7,10 @@ import { databaseUrl, readSet, shadowSettings } from './migrate-database.ts';
 import { EXIT_FAILED, print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
-/** Prints what a run would do to the database in DATABASE_URL. @returns 0, or 1 when a statement fails that ends the trial */
+/**
+ * Prints what a run would do to the database in DATABASE_URL.
+ * @returns 0, or 1 when a failing statement ends the dry run
+ */
 export async function migratePlan(
   folder: string,
   options: CommonOptions,
@@ -25,7 +28,10 @@ export async function migratePlan(
   return failedAt(preview) === -1 ? 0 : EXIT_FAILED;
 }
 
-/** The statement after which none was tried, as nobody knows what it would have done; -1 when all were. */
+/**
+ * Returns the index of the statement that ended the dry run, or -1. Later statements were not tried, because its effect
+ * is unknown.
+ */
 function failedAt({ statements }: Preview): number {
   return statements.findIndex(({ changes, error }) => changes === undefined && error !== undefined);
 }
@@ -65,7 +71,10 @@ function describeContract(files: readonly string[]): string {
   );
 }
 
-/** Compares the schema in DATABASE_URL with what the folder leads to. @returns 0 when they are the same, 1 when not, or not known */
+/**
+ * Compares the live schema with the one that the migrations produce.
+ * @returns 0 when they match, 1 when they differ or cannot be compared
+ */
 export async function migrateVerify(
   folder: string,
   options: CommonOptions,

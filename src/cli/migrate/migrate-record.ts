@@ -1,4 +1,4 @@
-/** `migrate record`: writes down what the running version sends, for `migrate lint`. */
+/** `holdfast migrate record` records the statements that the running version sends, for `migrate lint`. */
 import { join } from 'node:path';
 import { serviceOf } from '../../database/accounts.ts';
 import {
@@ -21,18 +21,19 @@ import { print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface MigrateRecordOptions extends CommonOptions {
-  /** How long, such as `5m`. */
+  /** How long to record, such as `5m`. */
   readonly for: string;
-  /** The file, instead of the one in the migrations' folder. */
+  /** The output file. The default is in the migrations folder. */
   readonly recording?: string;
-  /** Leaves out what the file has so far. */
+  /** Discards what the file already contains. */
   readonly anew?: boolean;
 }
 
 const nothing: Recording = { statements: [], rows: [] };
 
 /**
- * Records for a while, or until Ctrl-C, and adds what was seen to the file. @returns 0
+ * Records until the time is up or Ctrl-C, and merges the statements into the file.
+ * @returns 0
  */
 export async function migrateRecord(
   folder: string | undefined,
@@ -42,7 +43,7 @@ export async function migrateRecord(
   const durationMs = durationOf('--for', options.for);
   const place = await recordPlace(folder, options, context);
   const file = options.recording ?? join(place.folder, recordingName);
-  // What can't be read is told before anything is recorded.
+  // The file is read first, so that an unreadable one is reported before anything is recorded.
   const before = options.anew === true ? nothing : await recordingIn(file);
   const { url, accounts } = place;
   const record = await recordStatements({
@@ -67,7 +68,7 @@ async function recordingIn(file: string): Promise<Recording> {
   return text === undefined ? nothing : parseRecording(file, text);
 }
 
-/** Accounts of services are known by these. */
+/** Replaces account names by the names of their services. */
 function named(statement: RecordedStatement): RecordedStatement {
   return { ...statement, seen: (statement.seen ?? []).map(serviceOf) };
 }

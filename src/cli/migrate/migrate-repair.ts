@@ -1,4 +1,4 @@
-/** `migrate repair`: a human says what has become of a statement that was interrupted. */
+/** `holdfast migrate repair` records a person's decision on whether an interrupted statement took effect. */
 import { UserError } from '../../base/errors.ts';
 import { ownName } from '../../migration/lease.ts';
 import { describeProgress } from '../../migration/progress.ts';
@@ -8,7 +8,7 @@ import { print, printJson } from '../output.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface MigrateRepairOptions extends CommonOptions {
-  /** Such as V2:3, the third statement of version 2. */
+  /** A statement such as V2:3, the third statement of version 2. */
   readonly applied?: string;
   readonly notApplied?: string;
   readonly reason?: string;
@@ -49,7 +49,7 @@ function parsePlace(text: string): { version: string; statement: number } {
   return { version: canonical(version), statement: Number(statement) };
 }
 
-/** As the journal has it. */
+/** Normalises a version to the form that the journal stores. */
 function canonical(version: string): string {
   const parts = version.split(/[._]/).map((part) => String(BigInt(part)));
   return parts.join('.').replace(/(?:\.0)+$/, '');

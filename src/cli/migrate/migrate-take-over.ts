@@ -1,4 +1,4 @@
-/** `migrate take-over` and `baseline`: the beginning with a database that exists already. */
+/** `holdfast migrate take-over` and `baseline` adopt an existing database. */
 import { counted } from '../../base/format.ts';
 import { ownName } from '../../migration/lease.ts';
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
@@ -13,7 +13,7 @@ import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface MigrateTakeOverOptions extends CommonOptions {
   readonly folder?: string;
-  /** The other tool's table. */
+  /** The other tool's history table. */
   readonly table?: string;
 }
 
@@ -23,7 +23,10 @@ export interface MigrateBaselineOptions extends CommonOptions {
   readonly despiteDifferences?: boolean;
 }
 
-/** Counts as applied what another tool has applied. @returns 0 */
+/**
+ * Marks the migrations that another tool has applied as applied.
+ * @returns 0
+ */
 export async function migrateTakeOver(
   folder: string,
   { table, json }: MigrateTakeOverOptions,
@@ -36,7 +39,10 @@ export async function migrateTakeOver(
   });
 }
 
-/** Counts everything up to a version as applied. @returns 0 */
+/**
+ * Marks all migrations up to a version as applied.
+ * @returns 0
+ */
 export async function migrateBaseline(
   folder: string,
   {

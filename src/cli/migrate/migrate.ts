@@ -1,7 +1,7 @@
 /**
- * `migrate run`, `wait` and `status`. With `--folder` they work on the database in DATABASE_URL directly,
- * without a running application: so a Job migrates, and an init container waits, with no other rights. What
- * only a running application needs is loaded only then: an init container starts beside every instance.
+ * `holdfast migrate run`, `wait` and `status`. With a folder they work directly on the database in DATABASE_URL, which
+ * is how a Job migrates and an init container waits without any Kubernetes permissions. The code for a running
+ * application is loaded on demand, because an init container starts before every instance.
  */
 import { writeFile } from 'node:fs/promises';
 import { UserError } from '../../base/errors.ts';
@@ -25,37 +25,37 @@ import { paintState, painter } from '../render-status.ts';
 import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface MigrateRunOptions extends CommonOptions {
-  /** The migrations; without it the running application is asked to apply its own. */
+  /** The migrations. Without it, the running application applies its own. */
   readonly folder?: string;
   /**
-   * With a folder: how long to wait for the database, such as `60s`, and for its account too; without a time only for the
-   * database. Without a folder: false only asks for it.
+   * With a folder: how long to wait for the database and its account, such as `60s`. The default waits only for the
+   * database. Without a folder: false returns once the run has been requested.
    */
   readonly wait?: string | boolean;
-  /** With a folder: `expand` or `contract`; without it everything. */
+  /** With a folder: `expand` or `contract`. The default is both. */
   readonly phase?: string;
-  /** With a folder: a file that is told what was done, for the controller of a cluster. */
+  /** With a folder: the file that receives a report for the cluster's controller. */
   readonly report?: string;
 }
 
 export interface MigrateWaitOptions extends CommonOptions {
-  /** Such as `1h`. */
+  /** A duration such as `1h`. */
   readonly timeout: string;
-  /** Waits on when a migration has failed. */
+  /** Keeps waiting after a migration has failed. */
   readonly throughFailures?: boolean;
 }
 
 export interface MigrateStatusOptions extends CommonOptions {
-  /** The migrations; without it the running application is asked. */
+  /** The migrations. Without it, the running application reports on its own. */
   readonly folder?: string;
 }
 
 const databaseWait = '60s';
 
 /**
- * Applies what is pending, also after a failure. @returns 0 when all is applied. With a folder it throws
- * `UserError` for what only a human can correct, a failed statement too, and `OperationError` for what
- * another try may.
+ * Applies the pending migrations, also after a failure. With a folder it throws `UserError` for what a person must fix,
+ * including a failed statement, and `OperationError` for what a retry may fix.
+ * @returns 0 when everything is applied
  */
 export async function migrateRun(options: MigrateRunOptions, context: VerbContext): Promise<number> {
   const { folder, wait } = options;
@@ -99,7 +99,7 @@ export async function migrateStatus(options: MigrateStatusOptions, context: Verb
   return statusOfApplication(options, context);
 }
 
-/** Who has named a database and no folder is told of the folder, not of a file that is not needed. */
+/** A user who has set DATABASE_URL but named no folder is asked for the folder, rather than for a holdfast.yaml. */
 async function requireApplication(options: CommonOptions, { cwd, env }: VerbContext): Promise<void> {
   if (options.app !== undefined || options.context !== undefined || !env['DATABASE_URL']) return;
   const { locateApp } = await import('../../app/load.ts');
@@ -123,7 +123,7 @@ async function runFolder(
   const { interrupted: signal } = context;
   return endingClearly(context, async () => {
     const set = await readSet(folder, context);
-    // A release of an application may have no migrations yet; whoever names a folder means one that has.
+    // A release may have no migrations yet, but a person who names an empty folder has probably named the wrong one.
     if (set.files.length === 0 && reportFile === undefined)
       throw new UserError(`${folder} has no .sql file: name the folder with the migrations`);
     const forAccount = typeof wait === 'string';
@@ -169,7 +169,7 @@ async function statusOfFolder(folder: string, options: CommonOptions, context: V
       `${paintState(status.state, paint)}: ${status.applied} applied, ${status.pending} pending`,
     );
     for (const file of status.files) print(context, `  ${describeFile(file)}`);
-    // That of a file stands beside it.
+    // A problem with one file has already been printed next to that file.
     if (status.problem !== undefined && !status.files.some(({ problem }) => problem === status.problem))
       print(context, status.problem);
   }
@@ -191,7 +191,7 @@ async function statusOfApplication(options: CommonOptions, context: VerbContext)
   else {
     const state = paintState(migrations.state, painter(context.stdout));
     const { applied, pending } = migrations;
-    // On a cluster the number of files in an image is not known.
+    // On a cluster the number of files in an image may be unknown.
     print(context, applied + pending === 0 ? state : `${state}: ${applied} applied, ${pending} pending`);
     const detail = status && detailOf(status);
     if (detail !== undefined) print(context, detail);

@@ -1,7 +1,7 @@
-/** What `migrate run` prints while it is at work: a line for each file, and for a statement only once it takes long. */
+/** Prints the progress of `migrate run`: a line for each file, and one for a statement only if it is slow. */
 import { describeProgress, type MigrationProgress } from '../../migration/progress.ts';
 
-/** After this time a statement is told, in ms. */
+/** A statement is printed once it has run for this many ms. */
 const longMs = 1_000;
 
 export class MigrationLines implements Disposable {

@@ -1,4 +1,4 @@
-/** For which topology a command of `migrate` judges tables. */
+/** Finds the topology for which a `migrate` command checks tables. */
 import { resolve } from 'node:path';
 import { UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
@@ -10,13 +10,16 @@ export interface TopologyOptions extends CommonOptions {
   readonly topology?: string;
 }
 
-/** @throws UserError for any other word */
+/** @throws UserError for any other value */
 export function namedTopology({ topology }: TopologyOptions): SeveralServers | undefined {
   if (topology === undefined || topology === 'replication' || topology === 'galera') return topology;
   throw new UserError(`--topology is replication or galera, not "${topology}"`);
 }
 
-/** That of the application at hand, if the folder holds its migrations. A folder needs no application, or a valid one. */
+/**
+ * Returns the topology of the nearest application, if the folder holds its migrations. A missing or invalid
+ * holdfast.yaml is not an error here.
+ */
 export async function topologyOfFolder(
   migrations: string,
   options: CommonOptions,

@@ -12,13 +12,14 @@ export async function acceptOnCluster(
   { namespace, name }: AppRef,
   { record, pod }: { readonly record: DataStamp; readonly pod: string },
 ): Promise<void> {
-  // The Jobs say what was applied to other data. The controller makes them again once the database is ready.
+  // The Jobs record what was applied to the former data. The controller recreates them once the database is ready.
   const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=migrations`;
   for (const { metadata } of (await client.list<Job>(RESOURCE_TYPES.Job, { namespace, labelSelector })).items)
     await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
   const data = { [RECORD_KEY]: JSON.stringify(record) };
   await client.mergePatch(RESOURCE_TYPES.ConfigMap, { namespace, name: namesOf(name).record }, { data });
-  // The kubelet refreshes the mounts of a pod that changes. For a user who may not patch pods it does so within about a minute.
+  // The kubelet refreshes a pod's mounts when the pod changes. For a user who may not patch pods, that takes about a
+  // minute instead.
   const metadata = { annotations: { [ANNOTATIONS.record]: record.history } };
   await client.mergePatch(RESOURCE_TYPES.Pod, { namespace, name: pod }, { metadata }).catch(() => undefined);
 }

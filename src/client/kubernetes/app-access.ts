@@ -1,4 +1,4 @@
-/** Finds and changes the App of an application. What is changed is what was read, or it is read again. */
+/** Reads and changes App resources. Every change uses optimistic concurrency and is retried on a conflict. */
 import { UserError } from '../../base/errors.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isConflict, isNotFound } from '../../kube/kube-error.ts';
@@ -11,17 +11,17 @@ export interface AppRef {
   readonly name: string;
 }
 
-/** What of an App is to be changed; what is not there stays. */
+/** A change to an App. Fields that are absent stay as they are. */
 export interface AppChange {
   readonly annotations?: Readonly<Record<string, string>>;
   /** The whole spec. */
   readonly spec?: unknown;
 }
 
-/** How often a change is tried again because the App has changed meanwhile, as its status often does. */
+/** How often a change is tried. Conflicts are common, because the controller keeps writing the status. */
 const MOST_TRIES = 10;
 
-/** @throws UserError when there is no such App, or the cluster knows none */
+/** @throws UserError when the App or its CRD does not exist */
 export async function readApp(client: KubeClient, ref: AppRef, signal?: AbortSignal): Promise<AppObject> {
   const found = await client.get<AppObject>(RESOURCE_TYPES.App, ref, signal).catch(requireAppType);
   if (found !== undefined) return found;
@@ -32,16 +32,19 @@ export async function readApp(client: KubeClient, ref: AppRef, signal?: AbortSig
   );
 }
 
-/** The names of the Apps of a namespace, sorted. @throws UserError when the cluster knows none */
+/**
+ * Returns the sorted names of the Apps in a namespace.
+ * @throws UserError when the CRD does not exist
+ */
 export async function appNames(client: KubeClient, namespace: string): Promise<string[]> {
   const { items } = await client.list<AppObject>(RESOURCE_TYPES.App, { namespace }).catch(requireAppType);
   return items.map(({ metadata }) => metadata.name).toSorted();
 }
 
 /**
- * Changes an App with what was read as the precondition.
- * @param change may throw; undefined means that nothing is to be changed
- * @returns the App as it is then
+ * Changes an App, with the version that was read as the precondition.
+ * @param change may throw, or return undefined to change nothing
+ * @returns the App after the change
  */
 export async function changeApp(
   client: KubeClient,
@@ -68,7 +71,7 @@ function patchOf(object: AppObject, { annotations, spec }: AppChange): object {
   };
 }
 
-/** Turns "no such type" into words for the user. */
+/** For `.catch`: turns a missing CRD into an error that tells the user what to do. */
 export function requireAppType(error: unknown): never {
   if (isNotFound(error) && error.reason === 'NoSuchPath')
     throw new UserError(

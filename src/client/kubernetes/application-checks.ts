@@ -1,4 +1,4 @@
-/** What an application needs of its cluster, and the user of their rights. */
+/** The `doctor` checks of what one application needs from its cluster, and of the user's permissions. */
 import { defined } from '../../base/defined.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
@@ -50,7 +50,7 @@ export async function checkRights({ client, namespace }: CheckInput): Promise<Cl
   return { check, ok: false, found: `you may not ${missing.join(', ')} in ${namespace}`, remedy };
 }
 
-/** Mostly an image that can't be had. */
+/** Reports failing pods. The usual cause is an image that cannot be pulled. */
 export async function checkPods({ client, namespace, app }: CheckInput): Promise<ClusterFinding | undefined> {
   if (app === undefined) return undefined;
   const labelSelector = `${APP_LABEL}=${app.name}`;

@@ -1,6 +1,6 @@
 /**
- * Server-side apply of an App, so that what others set stays theirs: where they disagree with the file,
- * nothing is changed and they are named, unless they are to be overruled.
+ * Applies an App with server-side apply, so that fields set by other managers stay theirs. If those disagree with the
+ * file, nothing is changed and the managers are named, unless `force` is set.
  */
 import { UserError } from '../../base/errors.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
@@ -11,19 +11,19 @@ import { requireAppType, type AppRef } from './app-access.ts';
 import { differences, mayShowOfSpec } from './differences.ts';
 import { adopted, foreignManagers, MANAGER, type ManagedFields } from './field-managers.ts';
 
-/** How often fields are taken over anew when the App has changed meanwhile. */
+/** How often taking over fields is tried when the App changes concurrently. */
 const ADOPTION_ATTEMPTS = 5;
 
 export interface Application {
   readonly ref: AppRef;
   readonly spec: unknown;
-  /** Overrule whoever else has set something in the spec. */
+  /** Overrides fields that other managers have set in the spec. */
   readonly force: boolean;
 }
 
 /**
- * Says what would become of the App, and changes nothing.
- * @throws UserError when the API server refuses the spec, or others have set something else
+ * Applies the App as a dry run.
+ * @throws UserError when the API server refuses the spec, or other managers have set conflicting fields
  */
 export async function tryApply(client: KubeClient, application: Application): Promise<void> {
   const { ref, spec, force } = application;
@@ -35,7 +35,10 @@ export async function tryApply(client: KubeClient, application: Application): Pr
   throw overruled(foreign, added);
 }
 
-/** After `tryApply`. @returns the App as it is then */
+/**
+ * Applies the App. Call `tryApply` first.
+ * @returns the stored App
+ */
 export async function applyApp(client: KubeClient, application: Application): Promise<AppObject> {
   const { force } = application;
   const fields = await adoptFields(client, application);
@@ -45,7 +48,7 @@ export async function applyApp(client: KubeClient, application: Application): Pr
   });
 }
 
-/** The controller writes to the App as well, so another version may have come meanwhile. */
+/** Takes ownership of fields. It retries on conflicts, because the controller also writes to the App. */
 async function adoptFields(
   client: KubeClient,
   { ref, force }: Application,

@@ -1,4 +1,4 @@
-/** Brings migration files into a cluster, ties them to their App, and removes those that nobody needs. */
+/** Uploads the ConfigMap with the migration files, ties it to its App, and removes those that are no longer used. */
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { alreadyExists } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
@@ -8,7 +8,7 @@ import type { AppObject, ConfigMap } from '../../platform/kubernetes/observe/kin
 import { rememberedText } from '../../platform/kubernetes/remembered-data.ts';
 import { FILES_PART, unreferenced } from './migration-files.ts';
 
-/** One of the same name has the same content. */
+/** The name contains a hash of the content, so an existing ConfigMap is already correct. */
 export async function bringFiles(client: KubeClient, files: Manifest): Promise<void> {
   try {
     await client.create(files);
@@ -17,7 +17,10 @@ export async function bringFiles(client: KubeClient, files: Manifest): Promise<v
   }
 }
 
-/** They go when the App goes; not as the controller's own, which it would remove. */
+/**
+ * Makes the App an owner, so that the files are deleted with it. It is not the controlling owner, or the controller
+ * would prune them.
+ */
 export async function tieToApp(client: KubeClient, files: Manifest, app: AppObject): Promise<void> {
   const { name, namespace } = files.metadata;
   const ownerReferences = [{ ...ownerOf(app), controller: false, blockOwnerDeletion: false }];
@@ -30,7 +33,7 @@ export async function tieToApp(client: KubeClient, files: Manifest, app: AppObje
   );
 }
 
-/** Removes the files that neither the App, nor what can be gone back to, nor a running pod refers to. */
+/** Removes the ConfigMaps that neither the App, a version that can be rolled back to, nor a running pod refers to. */
 export async function removeOldFiles(client: KubeClient, app: AppObject): Promise<void> {
   const { name, namespace = '' } = app.metadata;
   const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=${FILES_PART}`;

@@ -1,4 +1,4 @@
-/** All that `deploy` sends: the spec of the App and, where they come from a folder, the migrations. */
+/** Everything that `deploy` sends: the App's spec and, if they come from a folder, the migration files. */
 import { resolve } from 'node:path';
 import { isMap } from '../../base/raw-value.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
@@ -10,11 +10,11 @@ import { migrationFilesMap, readMigrationFiles } from './migration-files.ts';
 export interface Bundle {
   readonly ref: AppRef;
   readonly spec: Readonly<Record<string, unknown>>;
-  /** A ConfigMap. */
+  /** The ConfigMap with the migration files. */
   readonly files?: Manifest;
 }
 
-/** @throws UserError for migrations that can't be applied or sent */
+/** @throws UserError for migrations that are invalid or cannot be sent */
 export async function bundleOf({ app, spec, folder }: ClusterFile, namespace: string): Promise<Bundle> {
   const ref = { namespace, name: app.name };
   const { migrations } = app;
@@ -26,7 +26,7 @@ export async function bundleOf({ app, spec, folder }: ClusterFile, namespace: st
   return { ref, spec: { ...spec, migrations: { ...written, configMap: files.metadata.name } }, files };
 }
 
-/** The App as it is sent. */
+/** Returns the App resource as it is sent. */
 export function appManifest({ ref, spec }: Bundle): Manifest {
   const { apiVersion, kind } = RESOURCE_TYPES.App;
   return { apiVersion, kind, metadata: ref, spec };

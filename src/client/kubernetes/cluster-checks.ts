@@ -1,4 +1,4 @@
-/** What a first-time user of a cluster would trip over, each with what to do about it. */
+/** The `doctor` checks of a cluster. Each failed check comes with a remedy. */
 import { valueAt } from '../../base/raw-value.ts';
 import { clusterMismatch, describeVersions } from '../../platform/version-mismatch.ts';
 import { isForbidden, KubeUnreachable, parseObject } from '../../kube/kube-error.ts';
@@ -13,12 +13,12 @@ import { checkControllerPlacement, checkPlacement } from './placement-checks.ts'
 
 type Check = (input: CheckInput) => Promise<ClusterFinding | undefined>;
 
-/** The oldest Kubernetes that has all that is used: sidecar containers and pauses before an end. */
+/** The oldest Kubernetes with all features that Holdfast uses: sidecar containers and the preStop sleep action. */
 const OLDEST_MINOR = 30;
 const INSTALL =
   'helm upgrade --install holdfast charts/holdfast --namespace holdfast-system --create-namespace';
 
-/** All findings; of a cluster that does not answer only that. */
+/** Runs all checks. If the API server is unreachable, that is the only finding. */
 export async function checkCluster(input: CheckInput): Promise<ClusterFinding[]> {
   const server = await checkServer(input);
   if (!server.ok && server.remedy === undefined) return [server];
@@ -41,7 +41,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'controller placement': checkControllerPlacement,
 };
 
-/** What the user may not see is no problem: whoever may can look. */
+/** A check that the user lacks permission for does not fail. */
 async function attempt(name: string, check: Check, input: CheckInput): Promise<ClusterFinding | undefined> {
   try {
     return await check(input);
@@ -83,7 +83,7 @@ async function checkDefinition({ client }: CheckInput): Promise<ClusterFinding> 
   return { check, ok: false, found, remedy: INSTALL };
 }
 
-/** Also when the user's rights do not allow to look. */
+/** Whether a controller is ready. It is assumed to be if the user may not list Deployments. */
 export async function hasController(client: CheckInput['client']): Promise<boolean> {
   try {
     return (await checkController({ client })).ok;
@@ -115,7 +115,7 @@ async function checkVersions({ client, namespace, app }: CheckInput): Promise<Cl
 
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
-/** Somebody has said that the machine is off. */
+/** Whether an administrator has tainted the node as shut down. */
 function isOutOfService({ spec }: KubeObject & { readonly spec?: unknown }): boolean {
   const taints = valueAt(spec, 'taints');
   return Array.isArray(taints) && taints.some((taint) => valueAt(taint, 'key') === OUT_OF_SERVICE);

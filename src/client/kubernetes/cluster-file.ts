@@ -1,4 +1,6 @@
-/** A `holdfast.yaml` as a cluster can run it: what only a machine has is refused with its place in the file. */
+/**
+ * Loads a `holdfast.yaml` for a cluster. Keys that work only on a machine are refused, with their position in the file.
+ */
 import { readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { dotenvClashes } from '../../app/dotenv-clashes.ts';
@@ -9,18 +11,18 @@ import { readYaml } from '../../app/yaml-text.ts';
 
 export interface ClusterFile {
   readonly app: App;
-  /** The file as data, as the user wrote it: the spec of the App. */
+  /** The file as the user wrote it, which becomes the App's spec. */
   readonly spec: Readonly<Record<string, unknown>>;
   readonly folder: string;
 }
 
-/** What keeps an application from running on a cluster. */
+/** A reason why the application cannot run on a cluster. */
 export interface ClusterProblem {
   readonly path: readonly string[];
   readonly message: string;
 }
 
-/** @throws UserError when there is no file, FileError with all that is wrong with it */
+/** @throws UserError when there is no file, or FileError with all of its problems */
 export async function loadClusterFile(path: string | undefined, cwd: string): Promise<ClusterFile> {
   const { app, file, folder } = await loadApp(path, cwd);
   const yaml = readYaml(await readFile(file, 'utf8'));
@@ -41,7 +43,7 @@ export async function clusterDotenvClashes({ app, folder }: ClusterFile): Promis
   return app.database?.topology === 'external' ? [] : dotenvClashes(app, folder);
 }
 
-/** In the order of the file's keys. Pure. */
+/** Returns the problems in the order of the file's keys. Pure. */
 export function clusterProblems({ services, database }: App): ClusterProblem[] {
   return [
     ...services.flatMap(serviceProblems),

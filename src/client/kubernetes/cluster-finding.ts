@@ -14,6 +14,6 @@ export interface ClusterFinding {
 export interface CheckInput {
   readonly client: KubeClient;
   readonly namespace: string;
-  /** What is to be deployed, if there is a file. */
+  /** The application to be deployed, if there is a file. */
   readonly app: App | undefined;
 }

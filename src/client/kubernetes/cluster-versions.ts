@@ -1,4 +1,4 @@
-/** Which versions of Holdfast a cluster has, as far as the user may see them. */
+/** Reads the versions of the controller and the charts on a cluster, as far as the user's permissions allow. */
 import { defined } from '../../base/defined.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { version } from '../../base/own-build.ts';
@@ -13,13 +13,13 @@ const CONTROLLER = {
 };
 const SEMVER = String.raw`\d+\.\d+\.\d+(?:-[\w.-]+)?`;
 
-/** @param ref the App; it need not exist */
+/** @param ref the App, which need not exist */
 export async function readVersions(client: KubeClient, ref: AppRef | undefined): Promise<ClusterVersions> {
   const [app, deployments] = await Promise.all([
     ref && client.get<KubeObject>(RESOURCE_TYPES.App, ref).catch(unseen),
     client.list<KubeObject>(RESOURCE_TYPES.Deployment, CONTROLLER).catch(unseen),
   ]);
-  // Several controllers each have a namespace, and the App does not say which is its own.
+  // With several controllers, each in its own namespace, the App does not say which one manages it.
   return versionsOf(version(), app, deployments?.items.length === 1 ? deployments.items[0] : undefined);
 }
 
@@ -28,7 +28,10 @@ function unseen(error: unknown): undefined {
   throw error;
 }
 
-/** Pure. @param deployment the controller's */
+/**
+ * Pure.
+ * @param deployment the controller's Deployment
+ */
 export function versionsOf(
   cli: string,
   app: KubeObject | undefined,
@@ -41,7 +44,10 @@ export function versionsOf(
   };
 }
 
-/** What the controller says of itself counts. An older definition of App drops that, and then the image's tag has to do. */
+/**
+ * The version that the controller reports takes precedence. An older CRD prunes that field, and then the image's tag is
+ * used.
+ */
 function controllerOf(app: KubeObject | undefined, deployment: KubeObject | undefined): string | undefined {
   const reported = valueAt(app, 'status', 'controllerVersion');
   if (typeof reported === 'string') return reported;

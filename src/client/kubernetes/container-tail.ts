@@ -1,4 +1,4 @@
-/** Follows the output of one container over its restarts and over broken connections. */
+/** Follows one container's log across restarts and broken connections. */
 import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { KubeApiError } from '../../kube/kube-error.ts';
@@ -6,21 +6,21 @@ import { lines } from '../../kube/lines.ts';
 import { logPath, stampedLine, type LogLine, type LogSource } from './log-source.ts';
 
 export interface TailOptions {
-  /** The container as it is now; undefined when its pod is gone. */
+  /** Returns the container's current state, or undefined once its pod is gone. */
   readonly find: () => LogSource | undefined;
-  /** How many lines to begin with; undefined: all that there are. */
+  /** How many existing lines to start with. The default is all of them. */
   readonly tailLines: number | undefined;
   readonly onLine: (line: LogLine) => void;
   readonly onError: (error: unknown) => void;
 }
 
-/** How long it is waited before a container is looked at again whose output has ended; ms. */
+/** The pause before reconnecting after the log stream has ended, in ms. */
 const PAUSE = 500;
 
 export class ContainerTail {
   readonly #client: KubeClient;
   readonly #options: TailOptions;
-  /** When the last line was written that was seen; the API server can only be asked by whole seconds. */
+  /** The timestamp of the last line seen. It removes duplicates, because `sinceTime` has a resolution of one second. */
   #last = '';
 
   constructor(client: KubeClient, options: TailOptions) {
@@ -28,12 +28,12 @@ export class ContainerTail {
     this.#options = options;
   }
 
-  /** Until the pod is gone or the signal is aborted. Never rejects. */
+  /** Follows until the pod is gone or the signal is aborted. It never rejects. */
   async follow(signal: AbortSignal): Promise<void> {
     const { find } = this.#options;
     let isRead = false;
     for (let source = find(); source !== undefined && !signal.aborted; source = find()) {
-      // What has ended is read once more, in case it wrote something since.
+      // A terminated container is read once more, in case it wrote something after the last read.
       if (source.running || !isRead) await this.#read(source, signal);
       isRead = !source.running;
       await sleep(PAUSE, signal);
@@ -63,7 +63,7 @@ export class ContainerTail {
   }
 }
 
-/** A container that is just being removed, or not started again yet. */
+/** Whether the container is being removed or has not restarted yet. */
 function isBetweenLives(error: unknown): boolean {
   return error instanceof KubeApiError && (error.code === 400 || error.code === 404);
 }

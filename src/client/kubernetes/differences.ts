@@ -1,11 +1,11 @@
-/** Where two values differ, as a list of paths. What may be a secret is never part of the answer. Pure. */
+/** Lists the paths at which two values differ, and masks values that may be secrets. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { formatPath } from '../../app/file-error.ts';
 import { isMap } from '../../base/raw-value.ts';
 
 export interface Difference {
   readonly path: string;
-  /** Absent: there is no such value. */
+  /** Absent when the value does not exist on that side. */
   readonly before?: string;
   readonly after?: string;
 }
@@ -14,10 +14,10 @@ export interface Difference {
 export type MayShow = (path: readonly string[]) => boolean;
 
 const LONGEST_VALUE = 200;
-/** What may hold a password in the spec of an App. */
+/** The keys of an App's spec that may hold a password. */
 const SECRET_KEYS = new Set(['value', 'body', 'headers']);
 
-/** Values that the user wrote for a variable, a URL or a request are not shown. */
+/** Masks the literal values of environment variables, database URLs and smoke requests. */
 export function mayShowOfSpec(path: readonly string[]): boolean {
   const [first = ''] = path;
   const isBelow = first === 'smoke' || first === 'database' || path[2] === 'env';
@@ -38,7 +38,7 @@ export function differences(
   return keys.flatMap((key) => differences(old[key], now[key], mayShow, [...path, key]));
 }
 
-/** A map that is not there differs from one that is by all that this one has. */
+/** A missing map is compared as an empty one, so that each of the other side's keys is listed. */
 function asMap(value: unknown): Readonly<Record<string, unknown>> | undefined {
   if (value === undefined) return {};
   return isMap(value) ? value : undefined;
@@ -57,7 +57,7 @@ function leaf(before: unknown, after: unknown, mayShow: MayShow, path: readonly 
   ];
 }
 
-/** Named things are compared by name, others by place. */
+/** List items are matched by `name` if they have one, and otherwise by position. */
 function ofLists(
   before: readonly unknown[],
   after: readonly unknown[],

@@ -1,4 +1,4 @@
-/** Empties a node of the pods of one application, as `kubectl drain` does of all. */
+/** Evicts one application's pods from a node, as `kubectl drain` does for all pods. */
 import { valueAt } from '../../base/raw-value.ts';
 import type { App } from '../../app/model.ts';
 import { sleep } from '../../base/sleep.ts';
@@ -14,10 +14,12 @@ export interface DrainPlace {
 }
 
 const PART_LABEL = 'app.kubernetes.io/name';
-/** Between two looks; a disruption budget may refuse an eviction for a while; ms. */
+/** The pause between attempts, in ms. A disruption budget may refuse an eviction for a while. */
 const PAUSE = 500;
 
-/** The node with the most instances that can be drained; rather another one than `busy`. Undefined when there is none. */
+/**
+ * Picks the drainable node with the most instances, avoiding `busy` if possible. Returns undefined when there is none.
+ */
 export async function drainedNode(
   { client, app, namespace }: DrainPlace,
   busy: string | undefined,
@@ -26,7 +28,7 @@ export async function drainedNode(
   return mostUsed(nodes, await podsOf(client, app, namespace), busy);
 }
 
-/** Pure. */
+/** Picks the node for `drainedNode`. Pure. */
 export function mostUsed(
   nodes: readonly Node[],
   pods: readonly Pod[],
@@ -58,7 +60,10 @@ export async function setSchedulable(
   );
 }
 
-/** @returns what went wrong: no pod was there, or some have not left when `signal` is aborted */
+/**
+ * Evicts the pods until none is left.
+ * @returns a problem if there was no pod, or if some remain when `signal` is aborted
+ */
 export async function evictFrom(
   { client, app, namespace }: DrainPlace,
   node: string,
@@ -77,7 +82,7 @@ export async function evictFrom(
   }
 }
 
-/** What has ended, and the users who are played, may stay; and a single database, without which nothing works. */
+/** Finished pods and the load pod may stay. So may a single database server, without which nothing would work. */
 function leavesWithNode({ metadata, status }: Pod, { database }: App): boolean {
   const part = metadata.labels?.[PART_LABEL];
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';

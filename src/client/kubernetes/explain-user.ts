@@ -1,4 +1,4 @@
-/** Which instance serves a user: by the published owner table, and by what the routers know of sessions. */
+/** Answers `explain` on a cluster, from the published owner table and the routers' sticky sessions. */
 import type { App } from '../../app/model.ts';
 import {
   explainKey,
@@ -24,10 +24,10 @@ import {
 } from '../../platform/kubernetes/observe/kinds.ts';
 import type { AppRef } from './app-access.ts';
 
-/** How long a router may take to answer; ms. */
+/** The timeout for a router's response, in ms. */
 const ROUTER_TIMEOUT = 5_000;
 
-/** @throws UserError for a service that keeps no sessions */
+/** @throws UserError for a stateless service */
 export async function explainUser(
   client: KubeClient,
   ref: AppRef,
@@ -60,13 +60,16 @@ export async function explainUser(
 }
 
 interface Routers {
-  /** The instance that one of them has the user's session at. */
+  /** Returns the instance that the user's sticky session points to. */
   pinOf(service: string, key: string): Promise<string | undefined>;
-  /** Users with a session or a request, by instance, as the first one that knows says: they share what they know. */
+  /**
+   * Returns the users with a session or an open request, by instance. The routers share their tables, so the first
+   * response counts.
+   */
   usersOf(service: string, instances: readonly string[]): Promise<Record<string, number>>;
 }
 
-/** Routers that are ready are asked through the API server: a user's own machine can't reach pods. */
+/** The routers are queried through the API server, because the user's machine cannot reach pods. */
 async function readyRouters(client: KubeClient, { namespace, name }: AppRef): Promise<Routers> {
   const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { namespace, name: namesOf(name).internal });
   const token = Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString();
@@ -75,7 +78,7 @@ async function readyRouters(client: KubeClient, { namespace, name }: AppRef): Pr
     .join(',');
   const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector });
   const ready = items.filter((pod) => conditionOf(pod, 'Ready')?.status === 'True');
-  /** What the first router says of which `pick` makes something. */
+  /** Returns the first response for which `pick` returns a value. */
   const first = async <T>(
     query: string,
     pick: (answer: unknown) => T | undefined,

@@ -1,12 +1,11 @@
 /**
- * Who set which fields of an App's spec (server-side apply's managed fields,
- * https://kubernetes.io/docs/reference/using-api/server-side-apply/). To apply a file exactly, whoever
- * applies must be the one who set everything that stands there: otherwise a key that the file has no more
- * would stay. Pure.
+ * Works out which field managers own which fields of an App's spec
+ * (https://kubernetes.io/docs/reference/using-api/server-side-apply/). To apply a file exactly, Holdfast must own every
+ * field. Otherwise a key that was removed from the file would stay in the App. Pure.
  */
 import { isMap } from '../../base/raw-value.ts';
 
-/** The name under which Holdfast sets fields. */
+/** The name of Holdfast's field manager. */
 export const MANAGER = 'holdfast';
 
 export interface ManagedFields {
@@ -21,16 +20,16 @@ export interface ManagedFields {
 
 const SPEC = 'f:spec';
 
-/** The others who have set something in the spec, each once. */
+/** Returns the other managers that own fields in the spec, without duplicates. */
 export function foreignManagers(fields: readonly ManagedFields[]): string[] {
   const foreign = fields.filter((entry) => setsSpec(entry) && entry.manager !== MANAGER);
   return [...new Set(foreign.map(({ manager }) => manager))];
 }
 
 /**
- * The fields as they are once Holdfast's `apply` has set all of the spec that Holdfast's own verbs have
- * set or, with `all`, that anybody has.
- * @returns undefined when it is so already
+ * Transfers spec fields to Holdfast's `Apply` entry: those that its other commands have set or, with `all`, those of
+ * every manager.
+ * @returns undefined when there is nothing to transfer
  */
 export function adopted(
   fields: readonly ManagedFields[],

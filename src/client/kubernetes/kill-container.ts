@@ -1,4 +1,4 @@
-/** Kills all processes of a container of Holdfast's own at once, as a crash does. */
+/** Kills all processes in one of Holdfast's own containers at once, as a crash would. */
 import { sleep } from '../../base/sleep.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
@@ -11,15 +11,15 @@ export interface KilledContainer {
   readonly container: string;
 }
 
-/** Its first process is tini, which ends with the one that it has started; nobody can kill it from inside. */
+/** PID 1 cannot be killed from inside the container. It is tini, which exits when its child dies. */
 const KILL_ALL = ['/bin/sh', '-c', 'kill -9 -1'];
 const PAUSE = 100;
-/** Until the kubelet tells of its end; ms. */
+/** How long the kubelet may take to report the exit, in ms. */
 const ENDED_WITHIN = 15_000;
-/** Until a controller leads again: it may have to wait for the end of a lease; ms. */
+/** How long a new leader may take, which includes the expiry of the old lease, in ms. */
 const LED_WITHIN = 60_000;
 
-/** @returns what went wrong */
+/** @returns a description of what went wrong, if anything */
 export async function killContainer(
   client: KubeClient,
   { pod, container }: KilledContainer,
@@ -35,7 +35,7 @@ export async function killContainer(
   return `the container ${container} of ${pod.name} could not be killed`;
 }
 
-/** Tells one life of a container from the next. */
+/** Returns a value that changes whenever the container exits or restarts. */
 async function lifeOf(client: KubeClient, { pod, container }: KilledContainer): Promise<string> {
   const found = await client.get<Pod>(RESOURCE_TYPES.Pod, pod);
   const status = found?.status?.containerStatuses?.find(({ name }) => name === container);
@@ -44,7 +44,7 @@ async function lifeOf(client: KubeClient, { pod, container }: KilledContainer): 
 
 const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
 
-/** Kills the controller that leads. Resolves when one leads again, or with what went wrong. */
+/** Kills the leading controller. Resolves once there is a leader again, or with a description of what went wrong. */
 export async function killLeader(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
   const pod = await leaderOf(client);
   if (pod === undefined) return 'no controller leads';

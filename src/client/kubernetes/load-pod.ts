@@ -1,4 +1,4 @@
-/** Starts the pod that plays users, speaks with it through the API server, and removes it. */
+/** Starts the pod that runs the virtual users, talks to it through the API server, and removes it. */
 import { randomBytes } from 'node:crypto';
 import { OperationError, UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
@@ -15,16 +15,16 @@ export interface LoadPodInput {
   readonly client: KubeClient;
   readonly object: AppObject;
   readonly app: App;
-  /** What `holdfast load` reads, by the name of the file; less than 1 MB. */
+  /** The files that `holdfast load` reads, by name. Together they must be under 1 MB. */
   readonly files: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
 }
 
 export interface LoadPod {
   readonly node: string | undefined;
-  /** A POST; its answer whatever its status. */
+  /** Sends a POST request, and resolves with the response whatever its status. */
   send(path: string, body: string, headers: Readonly<Record<string, string>>): Promise<LoadAnswer>;
-  /** Removes the Job with all that is its own. The pod ends in order. */
+  /** Deletes the Job and its Secret. The pod shuts down gracefully. */
   remove(): Promise<void>;
 }
 
@@ -33,7 +33,7 @@ export interface LoadAnswer {
   readonly body: string;
 }
 
-/** Until the pod runs, whose image may still have to be pulled; ms. */
+/** How long the pod may take to start, including the image pull, in ms. */
 const START_TIMEOUT = 180_000;
 const LOOK_INTERVAL = 300;
 
@@ -64,13 +64,13 @@ export async function startLoadPod(input: LoadPodInput): Promise<LoadPod> {
   }
 }
 
-/** Without blocking the owner's end, for which not everybody has the right. */
+/** Leaves out `blockOwnerDeletion`, which needs a permission that not every user has. */
 function ownedBy(object: KubeObject): OwnerReference {
   const { apiVersion, kind, name, uid } = ownerOf(object);
   return { apiVersion, kind, name, uid };
 }
 
-/** The routers' image is the program of this cluster, and their pods show that it can be had. */
+/** Uses the routers' image, which has this cluster's version of Holdfast and is known to be pullable. */
 async function imageOf(
   client: KubeClient,
   app: App,

@@ -1,4 +1,4 @@
-/** Which containers have output of interest, and what it is called. Pure. */
+/** Lists the containers that have a log worth showing, and names them. Pure. */
 import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import type { ContainerStatus, Pod } from '../../platform/kubernetes/observe/kinds.ts';
 
@@ -6,11 +6,11 @@ export interface LogSource {
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
-  /** The pod's name; for a container beside its main one `POD/CONTAINER`. */
+  /** The pod's name, or `POD/CONTAINER` for an init container or sidecar. */
   readonly id: string;
-  /** A service, or database, router, migrations. */
+  /** The service or component that the pod belongs to. */
   readonly part: string;
-  /** Its container has been started at least once. */
+  /** The container has been started at least once. */
   readonly started: boolean;
   readonly running: boolean;
 }
@@ -21,7 +21,7 @@ export interface LogLine {
   readonly text: string;
 }
 
-/** What only copies files has nothing to say. */
+/** This init container only copies files. */
 const SILENT_CONTAINER = 'migration-files';
 const PART_LABEL = 'app.kubernetes.io/name';
 
@@ -47,20 +47,20 @@ function hasStarted({ state, lastState }: ContainerStatus): boolean {
   return [state?.running, state?.terminated, lastState?.terminated].some((found) => found !== undefined);
 }
 
-/** @param about a part, a pod or a container of one; without it everything */
+/** @param about a service, a component, a pod or `POD/CONTAINER`; undefined selects everything */
 export function isAbout(source: LogSource, about: string | undefined): boolean {
   return about === undefined || [source.part, source.pod, source.id].includes(about);
 }
 
-/** Where the API server gives a container's output. */
+/** Returns the API path of a container's log. */
 export function logPath({ namespace, pod, container }: LogSource, query: Record<string, string>): string {
   const path = objectPath(RESOURCE_TYPES.Pod, { namespace, name: pod }, 'log');
   return `${path}?${new URLSearchParams({ container, ...query }).toString()}`;
 }
 
-/** A line as the API server gives it with `timestamps`. */
+/** A log line as the API server returns it with `timestamps=true`. */
 export interface StampedLine {
-  /** RFC 3339 in nanoseconds, all of the same length: their order is that of time. */
+  /** An RFC 3339 time, padded to nanoseconds so that text order is time order. */
   readonly at: string;
   readonly text: string;
 }

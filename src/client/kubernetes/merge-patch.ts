@@ -1,7 +1,7 @@
 /** JSON merge patches (RFC 7386). Pure. */
 import { isMap } from '../../base/raw-value.ts';
 
-/** The patch that makes `to` of `from`; both are plain data without null. */
+/** Returns the patch that turns `from` into `to`. Both must be plain data without null. */
 export function mergePatchOf(from: unknown, to: unknown): unknown {
   if (!isMap(from) || !isMap(to)) return to;
   const keys = new Set([...Object.keys(from), ...Object.keys(to)]);

@@ -1,6 +1,6 @@
 /**
- * The migrations of a folder as a ConfigMap, for an application whose migrations are in no image. It is
- * named by its content and never changed; those that nothing refers to any more can go.
+ * Packs a folder of migrations into a ConfigMap, for applications whose migrations are not in an image. The ConfigMap
+ * is immutable and named by its content.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,18 +12,18 @@ import { digest, manifest, type Manifest } from '../../platform/kubernetes/objec
 import { labelsOf } from '../../platform/kubernetes/objects/names.ts';
 import type { AppRef } from './app-access.ts';
 
-/** The most that all files have together; an object of a cluster has at most 1 MiB. Bytes. */
+/** The maximum size of all files together, in bytes. A Kubernetes object is limited to 1 MiB. */
 const MOST_BYTES = 900_000;
-/** What the API server takes as a key. */
+/** The keys that a ConfigMap accepts. */
 const KEY = /^[\w.-]{1,253}$/;
 export const FILES_PART = 'migration-files';
 
-/** @throws UserError when the folder is not there, or something in it can't be applied or sent */
+/** @throws UserError when the folder is missing, or a file is invalid or cannot be sent */
 export async function readMigrationFiles(folder: string): Promise<Record<string, string>> {
   const { files, placeholders } = await readMigrations(folder);
   const contents = files.map(async ({ file }) => [file, await readText(folder, file)] as const);
   const data = Object.fromEntries(await Promise.all(contents));
-  // Nothing else of that file, which may hold passwords.
+  // Only the placeholders are taken from Flyway's configuration, because the rest may hold passwords.
   const settings = placeholders?.settings ?? [];
   // Even an empty one makes `${name}` a placeholder. Sending it needlessly would rename the ConfigMap.
   const isNeeded =
@@ -55,7 +55,10 @@ function requireFitting(folder: string, data: Readonly<Record<string, string>>):
     );
 }
 
-/** Pure. @param data the files by name */
+/**
+ * Pure.
+ * @param data the files' contents by name
+ */
 export function migrationFilesMap(
   { namespace, name }: AppRef,
   data: Readonly<Record<string, string>>,
@@ -68,7 +71,7 @@ export function migrationFilesMap(
   });
 }
 
-/** The names that stand in none of the texts. Pure. */
+/** Returns the names that occur in none of the texts. Pure. */
 export function unreferenced(names: readonly string[], texts: readonly string[]): string[] {
   return names.filter((name) => !texts.some((text) => text.includes(name)));
 }

@@ -1,4 +1,4 @@
-/** What another spec makes of the objects of an application. Pure. */
+/** Compares the objects that two specs render to, for `diff`. Pure. */
 import { UserError } from '../../base/errors.ts';
 import { appFromData } from '../../app/parse.ts';
 import { isMap } from '../../base/raw-value.ts';
@@ -11,21 +11,24 @@ export interface ObjectChange {
   readonly kind: string;
   readonly name: string;
   readonly change: 'made' | 'removed' | 'changed';
-  /** Empty unless it is changed. */
+  /** Empty unless `change` is `changed`. */
   readonly differences: readonly Difference[];
 }
 
-/** Digests of what stands beside them anyway. */
+/** These annotations are hashes of fields that the comparison shows anyway. */
 const DIGESTS: readonly string[] = [ANNOTATIONS.template, ANNOTATIONS.pod, ANNOTATIONS.applied];
 
-/** @param before undefined when there is no App yet. Values that may be secret are not part of the answer. */
+/**
+ * Values that may be secret are masked.
+ * @param before undefined when there is no App yet
+ */
 export function objectChanges(before: unknown, after: unknown, rendering: Rendering): ObjectChange[] {
   const [old, now] = [objectsOf(before, rendering), objectsOf(after, rendering)];
   const keys = [...new Set([...old.keys(), ...now.keys()])];
   return keys.flatMap((key) => change(old.get(key), now.get(key)) ?? []);
 }
 
-/** A spec that this version of Holdfast can't read comes to nothing that could be compared. */
+/** A spec that this version of Holdfast cannot parse has no objects to compare. */
 function objectsOf(spec: unknown, rendering: Rendering): Map<string, Manifest> {
   try {
     const objects = spec === undefined ? [] : renderedObjects(appFromData(inOrder(spec)), rendering);
@@ -36,7 +39,7 @@ function objectsOf(spec: unknown, rendering: Rendering): Map<string, Manifest> {
   }
 }
 
-/** The API server keeps maps in the order of their keys. */
+/** Sorts keys as the API server does, so that their order in the file is not a difference. */
 function inOrder(value: unknown): unknown {
   if (!isMap(value)) return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));

@@ -1,4 +1,4 @@
-/** Whether the loss of one node would take more than it has to. */
+/** The `doctor` checks that warn when the loss of one node would take down more pods than necessary. */
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
 import type { Node, Pod } from '../../platform/kubernetes/observe/kinds.ts';
@@ -16,11 +16,11 @@ export async function checkPlacement({
   return finding('placement', [...apps.values()], client);
 }
 
-/** Without a controller, the copies of sessions don't take over from a node that is lost. */
+/** Without a controller, session replicas are not promoted when a node is lost. */
 export async function checkControllerPlacement({ client }: CheckInput): Promise<ClusterFinding | undefined> {
   const labelSelector = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
   const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, { labelSelector });
-  // Whoever has chosen nodes for them may have meant one.
+  // An administrator who has chosen nodes for the controllers may want them on the same one.
   const unpinned = items.filter(({ spec }) => !('nodeSelector' in spec || 'affinity' in spec));
   const installations = Map.groupBy(unpinned, ({ metadata }) => metadata.namespace);
   return finding('controller placement', [...installations.values()], client);

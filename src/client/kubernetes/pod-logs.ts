@@ -1,6 +1,6 @@
 /**
- * The output of containers, read through the API server. Following goes on over restarts of containers and
- * broken connections, from the last line that was seen; pods that come are taken up, those that go let go.
+ * Reads container logs through the API server. Following resumes from the last line after a restart or a broken
+ * connection, and picks up new pods.
  */
 import { Informer } from '../../kube/informer.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
@@ -11,18 +11,18 @@ import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 import { ContainerTail } from './container-tail.ts';
 import { logPath, logSources, type LogLine, type LogSource } from './log-source.ts';
 
-/** The containers of the selected pods, the oldest pod first. */
+/** Returns the containers of the selected pods, oldest pod first. */
 export async function findLogSources(client: KubeClient, selector: Selector): Promise<LogSource[]> {
   const { items } = await client.list<Pod>(RESOURCE_TYPES.Pod, selector);
   const age = ({ metadata }: Pod): string => `${metadata.creationTimestamp ?? ''} ${metadata.name}`;
   return items.toSorted((a, b) => (age(a) < age(b) ? -1 : 1)).flatMap(logSources);
 }
 
-/** The last lines of a container; none of one that is gone, or has not been started. */
+/** Returns the last lines of a container, or none if it is gone or has not started. */
 export async function lastLogLines(client: KubeClient, source: LogSource, count: number): Promise<LogLine[]> {
   if (!source.started || count === 0) return [];
   const { status, body } = await client.raw('GET', logPath(source, { tailLines: String(count) }));
-  // Between looking at the pod and asking, its container may have gone.
+  // The container may have gone since its pod was listed.
   if (status === 404 || status === 400) return [];
   if (status >= 300) throw refusal(`read the output of ${source.id}`, status, body);
   const text = body.toString();
@@ -33,7 +33,7 @@ export async function lastLogLines(client: KubeClient, source: LogSource, count:
 export interface Following {
   readonly selector: Selector;
   readonly wants: (source: LogSource) => boolean;
-  /** How many lines of what is there already to begin with. */
+  /** How many existing lines to start with. */
   readonly count: number;
   readonly onLine: (line: LogLine) => void;
   readonly onError: (error: unknown) => void;
@@ -73,7 +73,7 @@ export async function followPodLogs(client: KubeClient, following: Following): P
   await Promise.all(tails.values());
 }
 
-/** The container as it is now, if its pod is still there and not another one of the same name. */
+/** Returns the container's current state, unless its pod is gone or was replaced by one of the same name. */
 function sourceIn(pod: Pod | undefined, source: LogSource, before: Pod): LogSource | undefined {
   if (pod === undefined || pod.metadata.uid !== before.metadata.uid) return undefined;
   return logSources(pod).find(({ container }) => container === source.container);

@@ -1,4 +1,7 @@
-/** What the pods of an application use of their nodes, as the metrics server says: averages over the last seconds. */
+/**
+ * Reads the CPU and memory usage of an application's pods from the metrics server, which averages over the last
+ * seconds.
+ */
 import { valueAt } from '../../base/raw-value.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
@@ -9,24 +12,24 @@ import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
 export interface PodUsage {
   readonly name: string;
   readonly service?: string;
-  /** Processors. */
+  /** The number of CPUs in use. */
   readonly cpu: number;
-  /** Bytes. */
+  /** The memory in bytes. */
   readonly memory: number;
 }
 
 export interface NodeUsage {
   readonly node: string;
   readonly processors: number;
-  /** Processors that were at work, whoever had them. */
+  /** The number of CPUs in use by any process on the node. */
   readonly busy: number;
-  /** Those of the application. */
+  /** The application's pods on this node. */
   readonly pods: readonly PodUsage[];
 }
 
 const METRICS = '/apis/metrics.k8s.io/v1beta1';
 
-/** Of the node with pods of the application that has the least reserve; undefined when nobody says it, or the user may not ask. */
+/** Returns the busiest node that has pods of the application, or undefined without a metrics server or permission. */
 export async function fullestNode(
   client: KubeClient,
   { namespace, name }: { readonly namespace: string; readonly name: string },

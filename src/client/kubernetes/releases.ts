@@ -1,13 +1,16 @@
-/** Another image, or an earlier spec, as the spec that an App is to have. Pure. */
+/** Computes the spec for `release` and `rollback`. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { UserError } from '../../base/errors.ts';
 import { isMap, keysOf, valueAt } from '../../base/raw-value.ts';
 import type { PastRelease } from '../../platform/kubernetes/memory-store.ts';
 
-/** What takes the place of a service's name for the image with the migrations. */
+/** This name stands for the migrations' image, in place of a service's name. */
 const MIGRATIONS = 'migrations';
 
-/** @param images by service, or `migrations`. @throws UserError for a service that there is not */
+/**
+ * @param images the new images by service, or for `migrations`
+ * @throws UserError for an unknown service
+ */
 export function withImages(spec: unknown, images: Readonly<Record<string, string>>): unknown {
   const services = keysOf(valueAt(spec, 'services'));
   return Object.entries(images).reduce((before, [name, image]) => {
@@ -28,15 +31,18 @@ function withValue(data: unknown, [key = '', ...rest]: readonly string[], value:
 }
 
 /**
- * What was accepted before `spec` was; what was accepted last if `spec` never was.
- * @param history the latest last
+ * Returns the release that was accepted before `spec`, or the latest one if `spec` was never accepted.
+ * @param history oldest first
  */
 export function releaseBefore(history: readonly PastRelease[], spec: unknown): PastRelease | undefined {
   const last = history.findLastIndex((past) => isDeepStrictEqual(past.spec, spec));
   return last === -1 ? history.at(-1) : history[last - 1];
 }
 
-/** Why what was before can't come back: the contract of what is in force has taken away what it needs. */
+/**
+ * Returns the reason why a rollback is impossible: the active release's contract has removed what the earlier version
+ * needs.
+ */
 export function closedWay(
   past: unknown,
   { spec, status }: { readonly spec: unknown; readonly status: unknown },

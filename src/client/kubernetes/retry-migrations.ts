@@ -1,4 +1,4 @@
-/** Tries migrations again by removing their Job. The controller makes a new Job if the migrations are still due. */
+/** Retries migrations by deleting their Job. The controller creates a new Job if they are still due. */
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL } from '../../platform/kubernetes/objects/names.ts';
@@ -7,8 +7,9 @@ import { startProblem } from '../../platform/kubernetes/observe/observe-migratio
 import type { AppRef } from './app-access.ts';
 
 /**
- * Removes the Jobs that have failed or can't start, and no other. This skips no contract: the controller has noted that the
- * contract has begun, and other files wait until its new Job has ended. @returns how many Jobs were removed
+ * Deletes only the Jobs that have failed or cannot start. This never skips a contract: the controller has recorded that
+ * it has begun, and other files wait until its new Job has finished.
+ * @returns how many Jobs were deleted
  */
 export async function retryMigrations(
   client: KubeClient,

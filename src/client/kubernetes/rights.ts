@@ -1,9 +1,9 @@
-/** Whether the user may do what the verbs do (authorization.k8s.io/v1 SelfSubjectAccessReview). */
+/** Checks the user's RBAC permissions with SelfSubjectAccessReviews. */
 import { valueAt } from '../../base/raw-value.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
 
-/** What `deploy` and the verbs after it need, in the namespace of the application. */
+/** The permissions that `deploy` and the other commands need in the application's namespace. */
 const RIGHTS: readonly (readonly [group: string, resource: string, verbs: readonly string[]])[] = [
   ['holdfast.dev', 'apps', ['get', 'list', 'create', 'patch']],
   ['', 'configmaps', ['get', 'list', 'create', 'patch', 'delete']],
@@ -13,7 +13,7 @@ const RIGHTS: readonly (readonly [group: string, resource: string, verbs: readon
   ['', 'pods/log', ['get']],
 ];
 
-/** Those that the user does not have: `create apps`. */
+/** Returns the missing permissions, such as `create apps`. */
 export async function missingRights(client: KubeClient, namespace: string): Promise<string[]> {
   const questions = RIGHTS.flatMap(([group, resource, verbs]) =>
     verbs.map(async (verb) => {

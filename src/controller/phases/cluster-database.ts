@@ -4,13 +4,13 @@ import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { lacksSecrets, planObjects } from './objects.ts';
 
 /**
- * The objects of the database are there, and it answers. One that runs is not ended before it is known that the next one can
- * start. An external one is only watched.
+ * The database phase on a cluster applies the database's objects and waits until it responds. A running server is not
+ * restarted until a trial Job has shown that its new configuration can start. An external database is only watched.
  */
 export function planClusterDatabase(input: PhaseInput): PhasePlan<ObjectStep> {
   const { state, problem, trial, held, changing } = input.observed.database;
   const isTried = trial === undefined || trial.state === 'passed';
-  // What says which server has the latest data goes before the servers change, if it has to.
+  // An obsolete lease still names the server with the newest data, so it must be deleted before the servers change.
   const isFree = held === undefined && !hasOldLease(input);
   const { steps, waiting } = planObjects(
     'database',

@@ -1,6 +1,9 @@
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
-/** Kubernetes starts its processes; the application is ready once one of them numbers entries. */
+/**
+ * The ledger phase on a cluster only waits. Kubernetes starts the pods, and the application is ready once one of them
+ * is the sequencer.
+ */
 export function planClusterLedger({ desired, observed }: PhaseInput): PhasePlan<never> {
   const { state = 'ready', problem = 'starts' } = observed.ledger ?? {};
   const isWaited = desired.inForce?.app.ledger !== undefined && state !== 'ready';

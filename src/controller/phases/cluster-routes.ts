@@ -1,6 +1,6 @@
 /**
- * The routers run, and for every service with sessions there is a table that says who owns which users.
- * Routers follow the instances and the tables by themselves; that they have done so is waited for.
+ * The routes phase on a cluster applies the routers' objects and plans an owner table for each stateful service.
+ * Routers watch the endpoints and the tables themselves, and this phase waits until they have caught up.
  */
 import type { Service } from '../../app/model.ts';
 import type { ClusterStep } from '../../platform/step.ts';

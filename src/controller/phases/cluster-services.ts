@@ -1,7 +1,7 @@
 /**
- * Every service in force has its objects; Kubernetes starts, replaces and ends the instances. Before the
- * first set of migrations is applied nothing is in force: the wanted instances are started all the same,
- * and wait for the migrations by themselves, where they can.
+ * The services phase on a cluster applies each active service's objects, and Kubernetes starts, replaces and stops the
+ * pods. On the first deployment no version is active until the migrations are applied. The desired pods are started
+ * anyway where they can wait for the migrations themselves.
  */
 import type { Service } from '../../app/model.ts';
 import type { InstanceObservation, InstanceState, RolloutObservation } from '../../platform/observation.ts';
@@ -26,16 +26,17 @@ export function planClusterServices(input: PhaseInput): PhasePlan<ObjectStep> {
 }
 
 /**
- * What a release does without is kept until it is accepted: instances of the version before may need it, and a
- * roll-back finds it as it was, with its sessions. An autoscaler would contend for the number of instances.
+ * Objects that a release no longer needs are kept until it is accepted, because old instances may use them and a
+ * rollback should find their sessions. An autoscaler is deleted at once, because it would compete for the replica
+ * count.
  */
 function isStillOfUse(kind: string, { desired: { inForce, accepted } }: PhaseInput): boolean {
   return inForce !== accepted && kind !== 'HorizontalPodAutoscaler';
 }
 
 /**
- * A ReplicaSet takes any of its pods when it has too many, unless it is told which. Those with the
- * fewest users go first; the ranks go when they have served.
+ * Sets pod deletion costs before a scale-down, so that the ReplicaSet removes the pods with the fewest users. The costs
+ * are cleared afterwards.
  */
 function rankInstances(service: Service, { desired, observed }: PhaseInput): ObjectStep[] {
   if (service.stateful === undefined) return [];
@@ -51,7 +52,7 @@ function rankInstances(service: Service, { desired, observed }: PhaseInput): Obj
   return [{ kind: 'rank-instances', service: service.name, ranks: Object.fromEntries(ranks) }];
 }
 
-/** Where sessions are handed over the routers keep no pins, and only the instance knows. */
+/** With handoff the routers keep no sticky sessions, so only the instance knows its count. */
 function usersOf({ session, users }: InstanceObservation): number | undefined {
   return session?.answer?.sessions ?? users;
 }
@@ -60,7 +61,7 @@ function waitingFor(service: Service, { observed }: PhaseInput): Waiting[] {
   const { name } = service;
   const rollout = observed.rollouts?.[name] ?? { state: 'absent', replicas: 0 };
   const own = observed.instances.filter((instance) => instance.service === name);
-  // What leaves, or is lost with its node, has been replaced: nothing that is wanted waits for it.
+  // A draining or lost instance has already been replaced, so nothing waits for it.
   const troubled = own.filter(({ state, problem }) => problem !== undefined && isWanted(state));
   return [
     ...rolloutReason(name, rollout),

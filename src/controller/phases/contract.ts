@@ -1,6 +1,6 @@
 /**
- * The last of a release: what the version before needed and this one does not is taken away. Nothing waits for it,
- * and the application is ready without it.
+ * The contract phase is the last step of a release. It removes the parts of the schema that only the previous version
+ * needed. Nothing waits for it, and the application is ready without it.
  */
 import type { ContractStep } from '../../platform/step.ts';
 import { contractInForce, contractObstacle } from '../contract.ts';

@@ -1,7 +1,10 @@
 import type { ProcessStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
-/** The database's servers run, and it answers. An external one is only watched. */
+/**
+ * The database phase on a machine starts the missing servers and waits until the database responds. An external
+ * database is only watched.
+ */
 export function planDatabase({ observed }: PhaseInput): PhasePlan<ProcessStep> {
   const { state, problem, members = [], missing = [] } = observed.database;
   const absent = members.filter((member) => member.state === 'absent');

@@ -2,7 +2,10 @@ import type { LedgerObservation } from '../../platform/observation.ts';
 import type { ProcessStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
-/** The ledger in force runs; it makes its own tables, after the migrations. One that the file no longer has is ended. */
+/**
+ * The ledger phase on a machine runs the ledger, which creates its own tables after the migrations. It stops a ledger
+ * that the file no longer has.
+ */
 export function planLedger({ desired, observed }: PhaseInput): PhasePlan<ProcessStep> {
   const { ledger } = observed;
   if (desired.inForce === undefined) return { steps: [], waiting: [] };

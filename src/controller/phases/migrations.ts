@@ -5,8 +5,8 @@ import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
 /**
- * The wanted set of migrations is applied, and only then does the wanted application come into force.
- * A set that is held back keeps what is in force as it is.
+ * The migrations phase applies the desired set of migrations, and only then activates the desired version. While the
+ * set is held after a failure, the active version stays as it is.
  */
 export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { desired, observed } = input;
@@ -20,7 +20,7 @@ export function planMigrations(input: PhaseInput): PhasePlan<AdmitStep | SharedS
   return { steps: isDue ? [{ kind: 'admit' }] : [], waiting: [] };
 }
 
-/** Services must not get the addresses of several servers while the check of the tables holds those servers back. */
+/** Services must not get the addresses of several servers while the table check still holds those servers back. */
 function isTopologyHeld({ desired, observed }: PhaseInput): boolean {
   return observed.database.trial !== undefined && hasSeveralServers(desired.wanted.app.database);
 }
@@ -52,7 +52,7 @@ function wait(reason: string): PhasePlan<never> {
   return { steps: [], waiting: [{ part: 'migrations', reason }] };
 }
 
-/** Why the set can't be looked at yet. */
+/** Returns the reason why the set cannot be run yet. */
 function obstacleTo(set: string, input: PhaseInput): string | undefined {
   const { migrations, database } = input.observed;
   if (database.state !== 'ready') return 'wait for the database';
@@ -62,7 +62,7 @@ function obstacleTo(set: string, input: PhaseInput): string | undefined {
   return `wait for the run before${migrations.progress === undefined ? '' : `: ${migrations.progress}`}`;
 }
 
-/** At the first installation nobody is there who would need what a contract takes away. */
+/** On the first installation no older version exists, so the contract runs together with the rest. */
 function extentOf({ desired, observed }: PhaseInput): 'expand' | 'everything' {
   const isFirst =
     desired.inForce === undefined && !observed.instances.some(({ state }) => HAS_BEEN_READY.has(state));

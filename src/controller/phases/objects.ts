@@ -1,9 +1,9 @@
-/** Objects that a phase brings about: those that are missing or differ are applied, those that nobody wants go. */
+/** Plans the Kubernetes objects of a phase: missing and outdated ones are applied, and orphaned ones are deleted. */
 import type { ObjectObservation } from '../../platform/observation.ts';
 import type { ObjectStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
-/** The steps for the objects of a phase; `hold` keeps some from being applied yet. */
+/** @param hold selects objects that must not be changed yet */
 export function planObjects(
   phase: ObjectObservation['phase'],
   { observed }: PhaseInput,
@@ -28,13 +28,16 @@ function objectStep({ kind, name, part, state, difference }: ObjectObservation):
   }
 }
 
-/** A mark that differs says only that what the object is made from has changed. */
+/** A different hash annotation says only that the object's inputs have changed. */
 function reasonOf(difference: string | undefined): string {
   if (difference === undefined || difference.startsWith('metadata.annotations.')) return 'it is outdated';
   return difference.includes(' ') ? difference : `${difference} differs`;
 }
 
-/** Pods are made from what is in the Secrets: from others they would be replaced at once. */
+/**
+ * Pods depend on the content of the Secrets. Pods that were created before the Secrets are final would be replaced at
+ * once.
+ */
 export function lacksSecrets({ observed }: PhaseInput): boolean {
   return (observed.objects ?? []).some(
     ({ kind, state }) => kind === 'Secret' && (state === 'missing' || state === 'different'),

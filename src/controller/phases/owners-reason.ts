@@ -1,11 +1,14 @@
-/** Why the next owner table differs from the one in force, for people: who has come, who goes, who warms up. Pure. */
+/** Describes why the next owner table differs from the current one: which instances join, leave or warm up. Pure. */
 import { listed } from '../../base/format.ts';
 import type { InstanceObservation } from '../../platform/observation.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { Member } from '../../routing/tables/member.ts';
 import { WARM } from '../../routing/warm-up.ts';
 
-/** @param members of the next table @param instances of the service, whatever their state */
+/**
+ * @param members the members of the next table
+ * @param instances all instances of the service, in any state
+ */
 export function ownersReason(
   table: OwnerTable | undefined,
   members: readonly Member[],

@@ -1,7 +1,8 @@
 /**
- * Plans the owner table of a service without hand-over, on both platforms. Pure.
- * Every instance that may have sessions is an owner, also one that does not answer just now. An instance that is dead or
- * leaves is no owner.
+ * Plans the owner table of a service without handoff, on both platforms. Pure.
+ *
+ * Every instance that may have sessions is an owner, even if it is not responding right now. A dead or draining
+ * instance is not.
  */
 import type { Service, TableKind } from '../../app/model.ts';
 import type { BackendObservation, InstanceObservation } from '../../platform/observation.ts';
@@ -26,7 +27,7 @@ export function planOwners(
   const members = membersOf(service, candidates, { table, now: input.observed.now });
   const planned = plannedTable(table, service, members);
   if (planned === undefined) return [];
-  // The router is ahead when the stored tables were lost. A new table must not get an epoch that the router has used.
+  // The router is ahead when the stored tables were lost. A new table must not reuse an epoch that the router has seen.
   const inForce = backend.epoch ?? 0;
   const next = inForce > (table?.epoch ?? 0) ? { ...planned, epoch: inForce + 1 } : planned;
   if (next === table && inForce === table.epoch) return [];
@@ -34,7 +35,7 @@ export function planOwners(
   return [{ kind: 'publish-table', table: next, moved, reason: ownersReason(table, members, instances) }];
 }
 
-/** The instances with the weights that they are to have now. */
+/** Returns the instances with their current warm-up weights. */
 export function membersOf(
   { stateful }: Service,
   instances: readonly InstanceObservation[],
@@ -48,7 +49,7 @@ export function membersOf(
   return warmingMembers(table, candidates, stateful?.warmup ?? 0);
 }
 
-/** Without any instance the last table stays, so that each instance that comes back gets its former users. */
+/** While there is no instance the last table is kept, so that each returning instance gets its former users. */
 function plannedTable(
   table: OwnerTable | undefined,
   { name, stateful }: Service,
@@ -60,7 +61,7 @@ function plannedTable(
   return makeTable(kind, table, name, areAlike ? alike(members.map(({ id }) => id)) : members);
 }
 
-/** Whether the table was made for these members. Then no new table has to be computed. */
+/** Whether the table already fits these members, so that no new one has to be computed. */
 function isFor(
   table: OwnerTable | undefined,
   kind: TableKind,
@@ -89,7 +90,7 @@ function isMember(
   switch (instance.state) {
     case 'ready':
       return owners.has(instance.id) || backend.servers.some((s) => s.name === instance.id);
-    // After a restart of everything the former owners come back one after the other.
+    // After a full restart the former owners come back one by one, and keep their slots meanwhile.
     case 'starting':
     case 'unready':
       return owners.has(instance.id);

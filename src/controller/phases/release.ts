@@ -1,6 +1,6 @@
 /**
- * What becomes of a release: once everything is ready with it, it is what later ones fall back on; when
- * an instance of it does not get ready in time, what was accepted last comes back into force.
+ * The release phase, on a cluster only. Once everything is ready, the active version is accepted as the last known good
+ * one. If an instance does not become ready in time, the last known good version is activated again.
  */
 import type { ReleaseStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
@@ -21,7 +21,7 @@ export function planRelease({ desired, observed }: PhaseInput): PhasePlan<Releas
     : { steps: [], waiting: [] };
 }
 
-/** What Kubernetes says of a rollout is about the objects as they were; those of the release may be due yet. */
+/** A rollout's state describes the objects as they are, and the release's own changes may not have been applied yet. */
 function isUpToDate(service: string, { objects = [] }: PhaseInput['observed']): boolean {
   return objects.every(({ part, state }) => part !== service || state === 'as-wanted');
 }

@@ -1,6 +1,6 @@
 /**
- * The routes phase on a machine. Pure. It starts or reloads HAProxy, says which instances HAProxy should have as servers,
- * and plans the owner tables.
+ * The routes phase on a machine starts or reloads HAProxy, decides which instances it has as servers, and plans the
+ * owner tables. Pure.
  */
 import { listeningServices } from '../../app/listening-services.ts';
 import type { Service } from '../../app/model.ts';
@@ -61,7 +61,7 @@ function planBackend(service: Service, input: PhaseInput): MachineStep[] {
       .map((i) => wantedServer(i, hasServer(i.id))),
     present,
     isStateful: stateful !== undefined,
-    // An instance with another address is another process. The pins to the old one must go.
+    // An instance with a new address is a new process, so the sticky sessions of the old one must be cleared.
     isSame: hasSameAddress,
   });
   const unroute = (id: string): ProcessStep => {
@@ -77,7 +77,7 @@ function planBackend(service: Service, input: PhaseInput): MachineStep[] {
 
 const GONE = 'it is gone';
 
-/** Why HAProxy should not have the instance; undefined when it may. */
+/** Returns the reason why the instance must be removed from HAProxy, or undefined when it may stay. */
 function whyUnwanted(
   { id, state, session }: InstanceObservation,
   table: OwnerTable | undefined,
@@ -85,13 +85,13 @@ function whyUnwanted(
   if (state === 'dead') return GONE;
   if (state === 'stopping') return 'it ends';
   if (state !== 'unready' || session?.isSilent !== true || table === undefined) return undefined;
-  // The requests that are still at a silent instance would never be answered.
+  // Requests that are queued at an unresponsive instance would never be answered.
   return table.slots.includes(table.owners.indexOf(id))
     ? undefined
     : 'it does not answer, and others have its users';
 }
 
-/** Only an instance that is ready and answers is added. */
+/** An instance is added only when it is ready and responsive. */
 function wantedServer(instance: InstanceObservation, hasServer: boolean): WantedServer {
   const { id: name, host, port, state, session } = instance;
   const isReady = state === 'ready' && (hasServer || session?.isSilent !== true);

@@ -12,7 +12,10 @@ import {
 import { instanceCount } from '../../scaling/instance-count.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 
-/** Every service in force has its instances; services that the file no longer names are ended. */
+/**
+ * The services phase on a machine rolls each active service out to its desired instances, and stops the instances of
+ * removed services.
+ */
 export function planServices(input: PhaseInput): PhasePlan<InstanceStep> {
   const { desired, observed } = input;
   const { inForce } = desired;
@@ -57,18 +60,19 @@ function planService(service: Service, input: PhaseInput): PhasePlan<InstanceSte
   return { steps, waiting: [...held, ...waitingFor(service.name, count, own, wanted.template)] };
 }
 
-/** An instance that hands sessions over is told of its time after SIGTERM, and may use all of it. */
+/** An instance with handoff knows its grace period after SIGTERM and may use all of it, so it gets a margin. */
 function stopWithin({ stop, stateful }: Service): number {
   return stateful?.handoff === true ? stop + END_MARGIN : stop;
 }
 
-/** How long an instance that does not answer is waited for when nobody loses anything with it, and otherwise; ms. */
+/** How long an unresponsive instance is tolerated when it owns no slots, and when it does, in ms. */
 const SILENCE_OF_NONE = 7_000;
 const SILENCE_OF_SOME = 30_000;
 
 /**
- * Only another start may make it of use. What nobody else has is lost with it; but its users wait for it in vain, as for
- * one whose liveness path fails. One that answers users is waited for.
+ * Whether an unresponsive instance should be restarted as if its liveness probe had failed. Sessions without a replica
+ * are lost with it, but their users are already getting no responses. An instance that still serves users is never
+ * given up.
  */
 function isGivenUp({ id, state, session }: InstanceObservation, table: OwnerTable | undefined): boolean {
   const { isSilent = false, silentFor = 0 } = session ?? {};
@@ -77,22 +81,27 @@ function isGivenUp({ id, state, session }: InstanceObservation, table: OwnerTabl
   return silentFor > (hasNothing ? SILENCE_OF_NONE : SILENCE_OF_SOME);
 }
 
-/** What an instance needs from its start on. A ledger that fails keeps nobody from working with the database. */
+/**
+ * Returns the component that new instances must wait for. A failing ledger does not keep them from using the database.
+ */
 function lackingPart({ desired, observed }: PhaseInput): 'database' | 'ledger' | undefined {
   if (!['none', 'ready'].includes(observed.database.state)) return 'database';
   if (desired.inForce?.app.ledger === undefined || observed.ledger?.hasTables === true) return undefined;
   return ['absent', 'starting'].includes(observed.ledger?.state ?? 'absent') ? 'ledger' : undefined;
 }
 
-/** Half of the processors are left to those who serve. */
+/** Half of the CPUs are left to the instances that are serving. */
 function startsAtOnce({ processors = Infinity }: PhaseInput['observed']): number {
   return Math.max(1, Math.floor(processors / 2));
 }
 
-/** The table without whoever has died is there within so long, or it is not to be waited for; ms. */
+/** How long a restart waits for the owner table that drops the dead instance, in ms. */
 const TABLE_WITHIN = 500;
 
-/** Users of an instance that has just died wait for a table without it, and not for its next start, which would be slow work. */
+/**
+ * After a crash the new owner table goes first. Its users are waiting for that table, and starting a process would
+ * compete for the CPU.
+ */
 function isTableFirst(
   { name, stateful }: Service,
   own: readonly InstanceObservation[],
@@ -148,13 +157,13 @@ function endOrphan(instance: InstanceObservation, { observed }: PhaseInput): Ins
   }
 }
 
-/** A service that is gone from the file has no `stop` of its own any more; ms. */
+/** The grace period of a service that the file no longer has, and whose `stop` is therefore unknown, in ms. */
 const ORPHAN_STOP_WITHIN = 10_000;
 
-/** What is left of an instance's users. Without a router there are none, but there may be sessions. */
+/** Returns how many users an instance still has. Without a router there are no requests, but there may be sessions. */
 function traffic(id: string, service: Service, input: PhaseInput): Traffic {
   const owns = service.stateful?.handoff === true && input.tables[service.name]?.owners.includes(id);
-  // What it has is at no other instance yet, or not at as many as it should be.
+  // While it is an owner, some of its sessions are not yet on enough other instances.
   return owns === true
     ? { drained: false, users: sessionsOf(id, input.observed) }
     : routedTraffic(id, service, input);
@@ -163,7 +172,7 @@ function traffic(id: string, service: Service, input: PhaseInput): Traffic {
 function routedTraffic(id: string, service: Service, { observed, tables }: PhaseInput): Traffic {
   const backend = observed.router.backends[service.name];
   const server = backend?.servers.find((s) => s.name === id);
-  // A router that runs but does not answer may still send users there.
+  // A router that is running but not responding may still send users there.
   if (server === undefined) return { drained: observed.router.state !== 'starting', users: 0 };
   if (service.stateful === undefined)
     return { drained: server.draining && server.requests === 0, users: server.requests };
@@ -176,7 +185,9 @@ function sessionsOf(id: string, { instances }: PhaseInput['observed']): number {
   return instances.find((instance) => instance.id === id)?.session?.answer?.sessions ?? 0;
 }
 
-/** No new user can come: the table in force, which the router works by, does not name the instance. */
+/**
+ * Whether no new user can arrive: the router uses the current owner table, and that table does not name the instance.
+ */
 function isClosed(id: string, epoch: number | undefined, table: OwnerTable | undefined): boolean {
   return table !== undefined && table.epoch === epoch && !table.owners.includes(id);
 }

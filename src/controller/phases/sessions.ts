@@ -1,6 +1,6 @@
 /**
- * The owner table of a service whose instances hand sessions over: told to all, changed a step at a time.
- * An instance keeps what it has until somebody else has it; one that has ended is replaced at once.
+ * Plans the owner table of a service with session handoff. The table is sent to every instance and changes one step at
+ * a time. An instance keeps its slots until another one has their sessions, and a dead instance is replaced at once.
  */
 import { defined } from '../../base/defined.ts';
 import type { Service } from '../../app/model.ts';
@@ -17,7 +17,7 @@ import type { PhaseInput, Waiting } from '../phase.ts';
 
 export interface Pace {
   readonly stepSizes: StepSizes;
-  /** How long the first owners wait for instances that are still starting; ms. */
+  /** How long the first owner table waits for instances that are still starting, in ms. */
   readonly gatherFor: number;
 }
 
@@ -27,7 +27,7 @@ export const PACES = {
   cluster: { stepSizes: STEP_SIZES.cluster, gatherFor: 0 },
 } as const satisfies Record<string, Pace>;
 
-/** What is due for the sessions of one service. */
+/** Returns the handoff steps that are due for one service. */
 export function planSessions(service: Service, input: PhaseInput, pace: Pace): SessionStep[] {
   const { stepSizes, gatherFor } = pace;
   const view = viewOf(service, input);
@@ -39,7 +39,10 @@ export function planSessions(service: Service, input: PhaseInput, pace: Pace): S
   return change === undefined ? [...told, ...followAgain(view)] : [...told, change];
 }
 
-/** Between two steps of a hand-over there may be none to take. The hand-over is not over then. */
+/**
+ * Reports a handoff in progress. There may be no step to take between two batches, although the handoff is not
+ * finished.
+ */
 export function unsettledSessions(service: Service, input: PhaseInput): Waiting[] {
   if (service.stateful?.handoff !== true) return [];
   const view = viewOf(service, input);
@@ -47,7 +50,7 @@ export function unsettledSessions(service: Service, input: PhaseInput): Waiting[
   const ready = readyWithoutOwners(view);
   if (ready.length === 0) return [];
   if (ready.every(isMute)) return [{ part: service.name, reason: MUTE }];
-  // Users may still go by a table from before the service handed sessions over.
+  // Users may still be routed by a table from before handoff was enabled.
   const isPinned = view.stored !== undefined && view.inForce === undefined;
   return isPinned ? [] : [{ part: service.name, reason: 'no instance has users yet' }];
 }
@@ -55,7 +58,10 @@ export function unsettledSessions(service: Service, input: PhaseInput): Waiting[
 const MUTE =
   'its instances do not answer the hand-over protocol; let them speak it (holdfast session check), or remove `handoff: true`';
 
-/** Whether the instances have had their time to start, and have never answered. Each user would come to a random one. */
+/**
+ * Whether the instances have had time to start and have never answered the handoff protocol. Each user would then reach
+ * a random instance.
+ */
 export function speaksNoHandOver(service: Service, input: Seen): boolean {
   const ready = service.stateful?.handoff === true ? readyWithoutOwners(viewOf(service, input)) : [];
   const isLate = ({ startedAt }: InstanceObservation): boolean =>
@@ -71,15 +77,15 @@ function readyWithoutOwners(view: ServiceView): InstanceObservation[] {
   return hasOwners(view) ? [] : view.instances.filter(({ state }) => state === 'ready');
 }
 
-/** Whether the table names somebody who has not ended. */
+/** Whether the table names at least one live instance. */
 function hasOwners(view: ServiceView): boolean {
   const participants = participantsOf(view);
   return view.inForce?.members.some(({ incarnation }) => participants.has(incarnation)) === true;
 }
 
 /**
- * Instances that start together get ready a moment apart. If the first one took all slots, it would have to copy them and
- * hand half of them over right after that.
+ * Instances that start together become ready a moment apart. If the first one took all slots, it would have to
+ * replicate them and hand half of them off right afterwards.
  */
 function awaitsOthers(view: ServiceView, now: number, gatherFor: number): boolean {
   if (hasOwners(view)) return false;
@@ -89,7 +95,7 @@ function awaitsOthers(view: ServiceView, now: number, gatherFor: number): boolea
   return there.length > 0 && there.length < coming.length && isEarly;
 }
 
-/** A router that was started again, or was not told before a controller ended. */
+/** Publishes the table again to a router that has restarted, or that missed it when a controller died. */
 function followAgain({ inForce, backendEpoch, isTelling }: ServiceView): SessionStep[] {
   const isBehind = backendEpoch !== undefined && backendEpoch !== inForce?.epoch;
   return inForce === undefined || isTelling || !isBehind
@@ -97,18 +103,18 @@ function followAgain({ inForce, backendEpoch, isTelling }: ServiceView): Session
     : [{ kind: 'publish-table', table: inForce, moved: 0, reason: 'the router is behind' }];
 }
 
-/** What there is of one service. */
+/** Everything that is known about one service. */
 interface ServiceView {
   readonly stored: OwnerTable | undefined;
-  /** The stored table, unless it was made for instances that hand nothing over. */
+  /** The stored table, unless it was made before handoff was enabled. */
   readonly inForce: CopiedTable | undefined;
   readonly instances: readonly InstanceObservation[];
-  /** Ids of the instances that the router knows. */
+  /** The ids of the instances that the router knows. */
   readonly routed: ReadonlySet<string>;
-  /** Of the table that the router works by; undefined when it does not say. */
+  /** The epoch of the router's table, if the router reports it. */
   readonly backendEpoch: number | undefined;
   readonly activity: HandOverActivity;
-  /** Somebody is telling a table just now. */
+  /** A table is being distributed right now. */
   readonly isTelling: boolean;
 }
 
@@ -143,7 +149,7 @@ function situationOf({ name }: Service, view: ServiceView): Omit<Situation, 'ste
   };
 }
 
-/** Whoever knows an older table is told the one in force. */
+/** Sends the current table to every instance that has an older one. */
 function tellAll({ inForce, instances, isTelling }: ServiceView): SessionStep[] {
   if (inForce === undefined || isTelling) return [];
   return instances
@@ -163,7 +169,7 @@ function silentMember(member: Member): Participant {
   return { member, state: 'silent', epoch: 0, lacking: new Set() };
 }
 
-/** Undefined for what has ended, and what may not own anything yet. */
+/** Returns undefined for a dead instance, and for one that may not own slots yet. */
 function participant(instance: InstanceObservation, view: ServiceView): Participant | undefined {
   const member = memberOf(instance, view.inForce);
   if (member === undefined) return undefined;
@@ -175,7 +181,7 @@ function participant(instance: InstanceObservation, view: ServiceView): Particip
   return state && { member, state, epoch, lacking: new Set(lacking), ...defined({ node, zone, sessions }) };
 }
 
-/** Until it has said who it is, it may be the one that the table means. */
+/** Until an instance has reported its run id, it is assumed to be the one that the table names. */
 function memberOf(
   { id, state, session }: InstanceObservation,
   inForce: CopiedTable | undefined,
@@ -184,7 +190,7 @@ function memberOf(
   return session.member ?? inForce?.members.find((member) => member.id === id);
 }
 
-/** Who is to get its first slot has to be there for users, and to know the table. */
+/** An instance gets its first slot only when users can reach it and it knows the table. */
 function newState(instance: InstanceObservation, view: ServiceView): 'member' | undefined {
   const { inForce, routed } = view;
   const knowsTable = inForce === undefined || (instance.session?.answer?.epoch ?? 0) > 0;
