@@ -8,10 +8,10 @@ import { appendFile, cp, mkdtemp, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Status } from '../src/controller/status.ts';
 import { controlSocket, stateFolder } from '../src/platform/machine/state-folder.ts';
-import { eventually } from './condition.ts';
+import type { Status } from '../src/platform/status.ts';
 import { freePort } from '../test/support/free-port.ts';
+import { eventually } from './condition.ts';
 import { findProcesses } from './process-cost.ts';
 
 const HOST = '127.0.0.1';

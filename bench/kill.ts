@@ -3,8 +3,8 @@
  * nothing more, until another one is ready in its place, and how many requests that costs.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { controlClient } from '../src/cli/control-client.ts';
-import type { InstanceStatus, Status } from '../src/controller/status.ts';
+import { controlClient } from '../src/client/machine/control-client.ts';
+import type { InstanceStatus, Status } from '../src/platform/status.ts';
 import { HaproxyRouter } from '../src/routing/router/runtime/haproxy-router.ts';
 import { RuntimeSocket } from '../src/routing/router/runtime/runtime-socket.ts';
 import type { Bench } from './bench.ts';

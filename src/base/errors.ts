@@ -24,3 +24,8 @@ export function errorCode(error: unknown): string | undefined {
   const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
   return typeof code === 'string' ? code : undefined;
 }
+
+/** The exit code for an `OperationError`. */
+export const EXIT_FAILED = 1;
+/** The exit code for a `UserError`. */
+export const EXIT_USER = 2;

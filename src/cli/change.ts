@@ -1,15 +1,17 @@
 /** `holdfast scale`, `restart` and `migrate run` request a change and show its progress. */
-import { UserError } from '../base/errors.ts';
+import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
-import type { ApplicationControl, ShownStatus } from '../controller/control.ts';
-import type { Status } from '../controller/status.ts';
-import { requireStillRunning } from './control-client.ts';
-import { follow } from './follow.ts';
-import { describeProblems, EXIT_FAILED, placeFlags, print, printJson } from './output.ts';
-import { isDecided, partsOf, Progress } from './progress.ts';
-import { usersSentAway } from './users-sent-away.ts';
-import { controlOf, requireRunning } from './verb-context.ts';
-import { type CommonOptions, type VerbContext } from './verb.ts';
+import type { AppClient } from '../client/app-client.ts';
+import { connect } from '../client/connect.ts';
+import { describeProblems, targetFlags } from '../client/problems.ts';
+import { isDecided, readinessOfParts } from '../client/readiness.ts';
+import { usersCutOff } from '../client/users-cut-off.ts';
+import type { AppStatus } from '../controller/control.ts';
+import type { Status } from '../platform/status.ts';
+import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { follow } from './display/follow.ts';
+import { print, printJson } from './display/output.ts';
+import { Progress } from './display/progress.ts';
 
 export interface ChangeOptions extends CommonOptions {
   /** False returns as soon as the change has been requested. */
@@ -18,16 +20,18 @@ export interface ChangeOptions extends CommonOptions {
 
 /** Takes arguments such as `login=3 community=4`. */
 export async function scale(
-  wishes: readonly string[],
+  args: readonly string[],
   options: ChangeOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  const parsed = wishes.map(parseWish);
+  const parsed = args.map(parseCount);
   const counts = Object.fromEntries(parsed);
   const twice = parsed.find(([service], index) => parsed.findIndex(([other]) => other === service) < index);
-  if (twice !== undefined) throw new UserError(`${twice[0]} is there twice; say one number for it`);
+  if (twice !== undefined) throw new UserError(`${twice[0]} is named twice; give one number for it`);
+  const client = await connect(targetOf(options, context));
   return change(options, context, {
-    ask: (control) => control.scale(counts),
+    client,
+    send: () => client.scale(counts),
     about: Object.keys(counts),
     counts,
   });
@@ -36,13 +40,15 @@ export async function scale(
 export async function restart(
   service: string,
   options: ChangeOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  return change(options, context, { ask: (control) => control.restart(service), about: [service] });
+  const client = await connect(targetOf(options, context));
+  return change(options, context, { client, send: () => client.restart(service), about: [service] });
 }
 
-export interface Wish {
-  readonly ask: (control: ApplicationControl) => Promise<ShownStatus | undefined>;
+export interface ChangeRequest {
+  readonly client: AppClient;
+  readonly send: () => Promise<AppStatus | undefined>;
   /** The services that the change affects. The default is all of them. */
   readonly about?: readonly string[];
   /** The requested instance counts, by service. */
@@ -50,30 +56,37 @@ export interface Wish {
 }
 
 /** @returns 0 when the application reaches the desired state, 1 when it does not */
-export async function change(options: ChangeOptions, context: VerbContext, wish: Wish): Promise<number> {
-  const { ask, about } = wish;
-  const control = await controlOf(options, context);
-  let status = await ask(control).catch(requireRunning(options, context));
-  if (options.wait) status = (await followChange(control, status, { about, context })) ?? status;
+export async function change(
+  options: ChangeOptions,
+  context: CommandContext,
+  request: ChangeRequest,
+): Promise<number> {
+  const { client, send, about } = request;
+  let status = await send();
+  if (options.wait) status = (await followChange(client, status, { about, context })) ?? status;
   if (options.json === true) printJson(context, status);
   if (!options.wait || status === undefined) return 0;
-  const overtaken = overtakenBy(status, wish);
-  if (overtaken !== undefined) {
-    print(context, overtaken, 'stderr');
+  const superseded = supersededBy(status, request);
+  if (superseded !== undefined) {
+    print(context, superseded, 'stderr');
     return EXIT_FAILED;
   }
   if (isDone(status, about)) return 0;
   if (context.interrupted.aborted) {
-    print(context, `It goes on without you; see: holdfast status${placeFlags(options)}`, 'stderr');
+    print(
+      context,
+      `The change continues in the background; see: holdfast status${targetFlags(options)}`,
+      'stderr',
+    );
     return 0;
   }
   print(context, describeProblems(status, options), 'stderr');
   return EXIT_FAILED;
 }
 
-interface Followed {
+interface ChangeScope {
   readonly about: readonly string[] | undefined;
-  readonly context: VerbContext;
+  readonly context: CommandContext;
 }
 
 /**
@@ -81,26 +94,26 @@ interface Followed {
  * @param first the status when the change was requested
  */
 async function followChange(
-  control: ApplicationControl,
+  client: AppClient,
   first: Status | undefined,
-  { about, context }: Followed,
+  { about, context }: ChangeScope,
 ): Promise<Status | undefined> {
   const progress = new Progress(context.stderr);
   let before = first;
-  const look = async (): Promise<Status | undefined> => {
-    const status = await control.status().catch(requireStillRunning);
+  const poll = async (): Promise<Status | undefined> => {
+    const status = await client.status();
     if (status === undefined) return undefined;
-    for (const [id, users] of usersSentAway(before, status, Date.now()))
-      progress.note(`${id}: its drain time was over, ${counted(users, 'user')} had to leave`);
+    for (const [id, users] of usersCutOff(before, status, Date.now()))
+      progress.note(`${id}: its drain timed out, and ${counted(users, 'user')} had to leave`);
     before = status;
     return status;
   };
   const until = (status: Status): boolean => isDecided(status, about);
-  return follow(look, { progress, until, quit: context.interrupted, pace: control.pace });
+  return follow(poll, { progress, until, quit: context.interrupted, pace: client.pace });
 }
 
 /** Detects that another command has requested a different count in the meantime. */
-function overtakenBy({ services }: Status, { counts = {} }: Wish): string | undefined {
+function supersededBy({ services }: Status, { counts = {} }: ChangeRequest): string | undefined {
   const others = services.filter(({ name, wanted }) => (counts[name] ?? wanted) !== wanted);
   const words = others.map(
     ({ name, wanted }) =>
@@ -112,12 +125,14 @@ function overtakenBy({ services }: Status, { counts = {} }: Wish): string | unde
 /** A failing service does not fail a change to another service. */
 function isDone(status: Status, about: readonly string[] | undefined): boolean {
   if (status.state === 'ready') return true;
-  return about !== undefined && partsOf(status).every((part) => part.done || !about.includes(part.name));
+  return (
+    about !== undefined && readinessOfParts(status).every((part) => part.done || !about.includes(part.name))
+  );
 }
 
-function parseWish(wish: string): [service: string, count: number] {
-  const [, service, count] = /^([^=]+)=(\d{1,6})$/.exec(wish) ?? [];
+function parseCount(text: string): [service: string, count: number] {
+  const [, service, count] = /^([^=]+)=(\d{1,6})$/.exec(text) ?? [];
   if (service === undefined || count === undefined)
-    throw new UserError(`"${wish}" is not of the form SERVICE=NUMBER, such as login=3`);
+    throw new UserError(`"${text}" is not of the form SERVICE=NUMBER, such as login=3`);
   return [service, Number(count)];
 }

@@ -1,10 +1,10 @@
 /** `holdfast explain KEY` shows which instance owns a user, and why. */
 import { counted, duration, printable } from '../base/format.ts';
+import { connect } from '../client/connect.ts';
 import type { Explanation } from '../routing/explain.ts';
-import { print, printJson } from './output.ts';
-import { painter, type Paint } from './render-status.ts';
-import { controlOf, requireRunning } from './verb-context.ts';
-import { type CommonOptions, type VerbContext } from './verb.ts';
+import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { print, printJson } from './display/output.ts';
+import { painter, type Paint } from './display/render-status.ts';
 
 export interface ExplainOptions extends CommonOptions {
   /** Required when more than one service is stateful. */
@@ -13,10 +13,14 @@ export interface ExplainOptions extends CommonOptions {
   readonly if?: readonly string[];
 }
 
-export async function explain(key: string, options: ExplainOptions, context: VerbContext): Promise<number> {
-  const control = await controlOf(options, context);
+export async function explain(
+  key: string,
+  options: ExplainOptions,
+  context: CommandContext,
+): Promise<number> {
+  const client = await connect(targetOf(options, context));
   const question = { key, service: options.service, changes: options.if ?? [] };
-  const explanation = await control.explain(question).catch(requireRunning(options, context));
+  const explanation = await client.explain(question);
   const { owner = null, servedBy = null } = explanation;
   if (options.json === true)
     printJson(context, { ...explanation, owner, servedBy, ...ofWhatIf(explanation) });
@@ -60,6 +64,6 @@ function moveWords(move: Explanation['moves'][number], now: number): string {
   const epochs = firstEpoch === undefined ? `epoch ${epoch}` : `epochs ${firstEpoch} to ${epoch}`;
   const when = `${epochs}, ${duration(Math.max(0, now - at))} ago`;
   return lost === true
-    ? `${when}: a session at ${from ?? 'nobody'} was lost, ${to ?? 'nobody'} began anew (${reason})`
+    ? `${when}: a session at ${from ?? 'nobody'} was lost, ${to ?? 'nobody'} started without it (${reason})`
     : `${when}: from ${from ?? 'nobody'} to ${to ?? 'nobody'} (${reason})`;
 }

@@ -1,14 +1,13 @@
 /** Runs the command in this process's arguments, and turns signals and errors into exit codes. */
 import { isAbsolute } from 'node:path';
 import { CommanderError } from 'commander';
-import { UserError } from '../base/errors.ts';
+import { EXIT_FAILED, EXIT_USER, UserError } from '../base/errors.ts';
 import { commandLine } from './command-line.ts';
-import { withCauses } from './error-text.ts';
-import { EXIT_FAILED, EXIT_USER } from './output.ts';
-import type { VerbContext } from './verb.ts';
+import type { CommandContext } from './command.ts';
+import { withCauses } from './display/error-text.ts';
 
 /** The first signal requests an orderly stop, and the second one an immediate stop. */
-function interruptions(): Pick<VerbContext, 'interrupted' | 'hurried'> {
+function interruptions(): Pick<CommandContext, 'interrupted' | 'hurried'> {
   const [interrupted, hurried] = [new AbortController(), new AbortController()];
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(signal, () => (interrupted.signal.aborted ? hurried : interrupted).abort());
@@ -32,7 +31,7 @@ function currentFolder(): string {
 export async function main(): Promise<number> {
   let code = 0;
   try {
-    const context: VerbContext = {
+    const context: CommandContext = {
       cwd: currentFolder(),
       env: process.env,
       stdout: process.stdout,

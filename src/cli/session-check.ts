@@ -1,14 +1,14 @@
 /** `holdfast session check` tests an instance, written in any language, against the handoff protocol. */
 import { readFile } from 'node:fs/promises';
-import { UserError } from '../base/errors.ts';
 import type { UserKey } from '../app/model.ts';
+import { EXIT_FAILED, UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
+import { parseKeySource } from '../protocol/request-key.ts';
 import { checkInstance, type Verdict } from '../session/check/check-instance.ts';
 import { answerOf, type CheckedInstance } from '../session/check/stage.ts';
-import { parseKeySource } from '../protocol/request-key.ts';
-import { EXIT_FAILED, print, printJson } from './output.ts';
-import { painter, type Paint } from './render-status.ts';
-import type { CommonOptions, VerbContext } from './verb.ts';
+import type { CommandContext, CommonOptions } from './command.ts';
+import { print, printJson } from './display/output.ts';
+import { painter, type Paint } from './display/render-status.ts';
 
 export interface SessionCheckOptions extends CommonOptions {
   readonly tokenFile?: string;
@@ -23,7 +23,7 @@ export interface SessionCheckOptions extends CommonOptions {
 export async function sessionCheck(
   url: string,
   options: SessionCheckOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
   const checked: CheckedInstance = {
     url: originOf(url, 'the address of the instance'),
@@ -63,7 +63,7 @@ function originOf(text: string, what: string): string {
   throw new UserError(`${what} must be like http://127.0.0.1:7071, not ${JSON.stringify(text)}`);
 }
 
-async function tokenFrom({ tokenFile }: SessionCheckOptions, { env }: VerbContext): Promise<string> {
+async function tokenFrom({ tokenFile }: SessionCheckOptions, { env }: CommandContext): Promise<string> {
   const file = tokenFile ?? env['HOLDFAST_SESSION_TOKEN_FILE'];
   if (file === undefined)
     throw new UserError('which token does the instance have? Name the file with --token-file FILE');

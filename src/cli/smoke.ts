@@ -1,15 +1,15 @@
 /** `holdfast smoke` sends the file's smoke test requests and checks their responses. */
-import { defined } from '../base/defined.ts';
-import { UserError } from '../base/errors.ts';
 import { loadApp } from '../app/load.ts';
 import type { SmokeRequest } from '../app/model.ts';
 import { smoke as smokeSchema } from '../app/smoke-schema.ts';
+import { defined } from '../base/defined.ts';
+import { EXIT_FAILED, UserError } from '../base/errors.ts';
+import { connect } from '../client/connect.ts';
+import { sendSmokeRequest, type SmokeResult } from '../client/smoke-request.ts';
+import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { print, printJson } from './display/output.ts';
+import { painter } from './display/render-status.ts';
 import { durationOf } from './duration-option.ts';
-import { EXIT_FAILED, print, printJson } from './output.ts';
-import { painter } from './render-status.ts';
-import { sendSmokeRequest, type SmokeResult } from './smoke-request.ts';
-import { controlOf, requireRunning } from './verb-context.ts';
-import { type CommonOptions, type VerbContext } from './verb.ts';
 
 export interface SmokeOptions extends CommonOptions {
   /** The application's URL. The default is that of the application on this machine. */
@@ -22,7 +22,7 @@ export interface SmokeOptions extends CommonOptions {
 const REQUESTS = 'HOLDFAST_SMOKE';
 
 /** @returns 0 when every response is as expected, 1 otherwise */
-export async function smoke(options: SmokeOptions, context: VerbContext): Promise<number> {
+export async function smoke(options: SmokeOptions, context: CommandContext): Promise<number> {
   const limit = AbortSignal.timeout(durationOf('--timeout', options.timeout));
   const requests = await requestsOf(options, context);
   const url = await urlOf(options, context);
@@ -39,7 +39,7 @@ export async function smoke(options: SmokeOptions, context: VerbContext): Promis
 
 async function requestsOf(
   options: CommonOptions,
-  { env, cwd }: VerbContext,
+  { env, cwd }: CommandContext,
 ): Promise<readonly SmokeRequest[]> {
   const text = env[REQUESTS];
   const requests = text === undefined ? (await loadApp(options.app, cwd)).app.smoke : parsed(text);
@@ -57,20 +57,19 @@ function parsed(text: string): SmokeRequest[] {
   }
 }
 
-async function urlOf({ url, ...options }: SmokeOptions, context: VerbContext): Promise<string> {
+async function urlOf({ url, ...options }: SmokeOptions, context: CommandContext): Promise<string> {
   const found = url ?? (await runningUrl(options, context));
   if (URL.canParse(found) && /^https?:/.test(found)) return found;
   throw new UserError(`--url is a URL such as http://127.0.0.1:8080, not "${found}"`);
 }
 
-async function runningUrl(options: CommonOptions, context: VerbContext): Promise<string> {
-  const client = await controlOf(options, context);
-  const status = await client.status().catch(requireRunning(options, context));
+async function runningUrl(options: CommonOptions, context: CommandContext): Promise<string> {
+  const status = await (await connect(targetOf(options, context))).status();
   if (typeof status?.url === 'string') return status.url;
   throw new UserError('the application has no URL yet; try again in a moment');
 }
 
-function rendered({ ok, method, path, found, expected }: SmokeResult, { stdout }: VerbContext): string {
+function rendered({ ok, method, path, found, expected }: SmokeResult, { stdout }: CommandContext): string {
   const paint = painter(stdout);
   const mark = ok ? paint('green', '✔') : paint('red', '✘');
   return `${mark} ${method} ${path}  ${found}${ok ? '' : `, expected ${expected}`}`;

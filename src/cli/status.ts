@@ -1,16 +1,14 @@
-/** `status`: the whole application at a glance, once or again and again. */
-import { UserError } from '../base/errors.ts';
+/** `holdfast status` shows the health of every component, once or continuously. */
+import { EXIT_FAILED } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
-import type { ShownStatus } from '../controller/control.ts';
-import type { Watched } from './watched.ts';
-import { NotRunning } from './control-client.ts';
-import { LivePicture } from './live-picture.ts';
-import { lastLines } from './log-reader.ts';
-import { EXIT_FAILED, print, printJson } from './output.ts';
-import { painter, renderStatus } from './render-status.ts';
-import { schemaHint } from './schema-hint.ts';
-import { clientOf, notRunning, placeOf, type Place } from './verb-context.ts';
-import { type CommonOptions, type VerbContext } from './verb.ts';
+import type { AppClient } from '../client/app-client.ts';
+import { connect } from '../client/connect.ts';
+import { schemaHint } from '../client/schema-hint.ts';
+import type { AppStatus } from '../controller/control.ts';
+import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { LiveDisplay } from './display/live-display.ts';
+import { print, printJson } from './display/output.ts';
+import { painter, renderStatus } from './display/render-status.ts';
 
 export interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
@@ -22,64 +20,41 @@ const WATCH_INTERVAL = 1_000;
 const LAST_LINES = 5;
 
 /** @returns 0 when everything is ready, 1 otherwise */
-export async function status(options: StatusOptions, context: VerbContext): Promise<number> {
-  const watched = await watchedBy(options, context);
-  const showing = { watched, options, context };
-  if (options.watch === true) return watch(showing);
-  const found = await watched.look();
-  await show(found, showing);
+export async function status(options: StatusOptions, context: CommandContext): Promise<number> {
+  const client = await connect(targetOf(options, context));
+  const view = { client, options, context };
+  if (options.watch === true) return watch(view);
+  const found = await client.inspect();
+  await show(found, view);
   return found.state === 'ready' ? 0 : EXIT_FAILED;
 }
 
-async function watchedBy(options: CommonOptions, context: VerbContext): Promise<Watched> {
-  if (options.context === undefined) return onMachine(await placeOf(options, context));
-  return (await import('./cluster-output.ts')).watchedOnCluster(options, context);
-}
-
-async function onMachine(place: Place): Promise<Watched> {
-  const client = await clientOf(place);
-  return {
-    async look() {
-      try {
-        const found = await client.status('full');
-        if (found !== undefined) return found;
-      } catch (error) {
-        throw error instanceof NotRunning ? await notRunning(place) : error;
-      }
-      throw new UserError('the application is just being started; try again in a moment');
-    },
-    async lastOutput(id, lines) {
-      return (await lastLines(place.state.logs, id, lines)).map(({ text }) => text);
-    },
-  };
-}
-
-interface Showing {
-  readonly watched: Watched;
+interface StatusView {
+  readonly client: AppClient;
   readonly options: StatusOptions;
-  readonly context: VerbContext;
+  readonly context: CommandContext;
 }
 
-async function show(found: ShownStatus, showing: Showing): Promise<void> {
-  const { options, context } = showing;
+async function show(found: AppStatus, view: StatusView): Promise<void> {
+  const { options, context } = view;
   if (options.json === true) printJson(context, found);
-  else print(context, await pictureOf(found, showing));
+  else print(context, await formatStatus(found, view));
 }
 
-async function watch(showing: Showing): Promise<number> {
-  const { context, options, watched } = showing;
-  const picture = context.stdout.isTTY && options.json !== true ? new LivePicture(context.stdout) : undefined;
+async function watch(view: StatusView): Promise<number> {
+  const { context, options, client } = view;
+  const display = context.stdout.isTTY && options.json !== true ? new LiveDisplay(context.stdout) : undefined;
   while (!context.interrupted.aborted) {
-    const found = await watched.look();
-    if (picture) picture.draw(await pictureOf(found, showing));
-    else await show(found, showing);
+    const found = await client.inspect();
+    if (display) display.draw(await formatStatus(found, view));
+    else await show(found, view);
     await sleep(WATCH_INTERVAL, context.interrupted);
   }
   return 0;
 }
 
 /** Formats the status, followed by the last output of everything that is failing. */
-async function pictureOf(found: ShownStatus, { watched, options, context }: Showing): Promise<string> {
+async function formatStatus(found: AppStatus, { client, context }: StatusView): Promise<string> {
   const paint = painter(context.stdout);
   const failing = found.services
     .flatMap((service) => service.instances)
@@ -87,15 +62,15 @@ async function pictureOf(found: ShownStatus, { watched, options, context }: Show
     .map((instance) => instance.id);
   const broken = [
     ...(found.database.state === 'failed' ? ['database'] : []),
-    // On a machine the status itself has the last line of a command.
-    ...(found.migrations.state === 'running' && options.context !== undefined ? ['migrations'] : []),
+    // On a machine the status already includes the migration command's last line.
+    ...(found.migrations.state === 'running' && client.hasMigrationJob ? ['migrations'] : []),
     ...failing,
   ];
   const outputs = broken.map(async (id) => {
-    const lines = await watched.lastOutput(id, LAST_LINES);
+    const lines = await client.lastLines(id, LAST_LINES);
     return [`\nlast lines of ${id}`, ...lines.map((line) => paint('dim', `  ${line}`))].join('\n');
   });
-  const hint = await schemaHint(found, (id, lines) => watched.lastOutput(id, lines));
+  const hint = await schemaHint(found, (id, lines) => client.lastLines(id, lines));
   return [
     renderStatus(found, Date.now(), paint),
     ...(await Promise.all(outputs)),

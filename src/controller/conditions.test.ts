@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { test } from 'node:test';
+import type { Status } from '../platform/status.ts';
 import { conditionsOf } from './conditions.ts';
-import { type StatusCondition } from './status-condition.ts';
-import type { RoundResult } from './reconcile.ts';
-import type { Status } from './status.ts';
+import type { ReconcileResult } from './reconcile.ts';
+import type { StatusCondition } from './status-condition.ts';
 
 const READY: Status = {
   name: 'shop',
@@ -29,7 +29,7 @@ const HELD: Status = {
   migrations: { state: 'held', applied: 0, pending: 1, problem: 'V2__x.sql: statement 3 failed' },
 };
 
-function told(result: Partial<RoundResult>, paused = false): Record<string, StatusCondition> {
+function told(result: Partial<ReconcileResult>, paused = false): Record<string, StatusCondition> {
   const conditions = conditionsOf({ leaving: false, awaitsRouters: false, ...result }, paused);
   return Object.fromEntries(conditions.map((condition) => [condition.type, condition]));
 }
@@ -39,7 +39,7 @@ function letters(conditions: Record<string, StatusCondition>): string {
   return ['Ready', 'Reconciling', 'Stalled'].map((type) => conditions[type]?.status[0] ?? '-').join('');
 }
 
-const SITUATIONS: readonly [string, Partial<RoundResult>, string, string, RegExp][] = [
+const SITUATIONS: readonly [string, Partial<ReconcileResult>, string, string, RegExp][] = [
   ['everything is there', { status: READY }, 'TFF', 'Ready', /everything is as wanted/],
   [
     'something is under way',

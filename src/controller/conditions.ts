@@ -5,10 +5,10 @@
  */
 import { needsOperator } from '../database/recovery/data-report.ts';
 import { isMismatchProblem } from '../database/server/data-record.ts';
+import type { Status } from '../platform/status.ts';
+import { healthConditions } from './health-conditions.ts';
+import type { ReconcileResult } from './reconcile.ts';
 import type { StatusCondition } from './status-condition.ts';
-import type { RoundResult } from './reconcile.ts';
-import { sideConditions } from './side-conditions.ts';
-import type { Status } from './status.ts';
 
 /** The maximum length of a message. The API server accepts up to 32 KiB. */
 const LONGEST = 4_000;
@@ -17,7 +17,7 @@ const LONGEST = 4_000;
  * Returns the conditions for a reconciliation, which may have no status.
  * @param paused whether the controller changes nothing
  */
-export function conditionsOf(result: RoundResult, paused: boolean): StatusCondition[] {
+export function conditionsOf(result: ReconcileResult, paused: boolean): StatusCondition[] {
   const { status, refused } = result;
   const stalled = stalledBy(result);
   const isReady = stalled === undefined && status?.state === 'ready';
@@ -33,7 +33,7 @@ export function conditionsOf(result: RoundResult, paused: boolean): StatusCondit
     ...(refused === undefined
       ? []
       : [condition('RolledBack', true, ['NotReadyInTime', rolledBack(refused)])]),
-    ...sideConditions(result).map((side) => ({ ...side, message: side.message.slice(0, LONGEST) })),
+    ...healthConditions(result).map((side) => ({ ...side, message: side.message.slice(0, LONGEST) })),
   ];
 }
 
@@ -63,7 +63,7 @@ function unready(waits: string, paused: boolean): Words {
 }
 
 /** Returns the reason for a problem that waiting will not fix. */
-function stalledBy(result: RoundResult): Words | undefined {
+function stalledBy(result: ReconcileResult): Words | undefined {
   const { problem = '' } = result.status?.database ?? {};
   const isAboutData = isMismatchProblem(problem) || needsOperator(problem);
   return isAboutData
@@ -71,7 +71,7 @@ function stalledBy(result: RoundResult): Words | undefined {
     : (stalledRelease(result) ?? stalledInstances(result));
 }
 
-function stalledInstances({ unready }: RoundResult): Words | undefined {
+function stalledInstances({ unready }: ReconcileResult): Words | undefined {
   if (unready === undefined) return undefined;
   return ['InstanceUnready', `${unready}\nSee why: holdfast logs. To replace it: holdfast restart`];
 }
@@ -83,7 +83,7 @@ function stalledRelease({
   refused,
   stuck,
   denied,
-}: RoundResult): Words | undefined {
+}: ReconcileResult): Words | undefined {
   const remedy =
     lacksSecret === true ? 'Make the Secret with all that it needs, or change the spec' : 'Change the spec';
   if (problem !== undefined) return ['InvalidSpec', `${problem}\n${remedy}; what was in force goes on.`];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { test } from 'node:test';
 import { appFromData } from '../app/parse.ts';
 import type {
   ContractObservation,
@@ -12,9 +12,9 @@ import type {
 import type { Prepared } from '../platform/platform.ts';
 import {
   announcedContract,
-  closedWay,
-  contractObstacle,
+  contractBlocker,
   contractStatus,
+  downgradeBlocker,
   waitsForContract,
 } from './contract.ts';
 import type { Desired } from './desired.ts';
@@ -99,7 +99,7 @@ test('an instance of an older version holds it back, whatever it does, until it 
   for (const state of states) {
     const seen = input({ instances: [...NEW, instance('pages-1', 'p1', { state })] });
     assert.deepEqual(planContract(seen).steps, [], state);
-    assert.equal(contractObstacle(seen), 'waits for instances of an older version to end: pages-1');
+    assert.equal(contractBlocker(seen), 'waits for instances of an older version to end: pages-1');
   }
   assert.ok(isDue({ instances: [...NEW, instance('pages-1', 'p1', { state: 'dead' })] }));
   assert.ok(!isDue({ instances: [...NEW, instance('pages-1', 'p1', { state: 'dead', mayRun: true })] }));
@@ -112,7 +112,7 @@ test('an instance of an older version holds it back, whatever it does, until it 
 test('a release that is not finished holds it back', () => {
   const [first = instance('pages-3', 'p2')] = NEW;
   const seen = input({ instances: [first, instance('pages-4', 'p2', { state: 'starting' })] });
-  assert.equal(contractObstacle(seen), 'waits until the release is finished: pages 1 of 2 ready');
+  assert.equal(contractBlocker(seen), 'waits until the release is finished: pages 1 of 2 ready');
   assert.ok(!isDue({ observed: { database: { state: 'unready' } } }));
   assert.ok(!isDue({ desired: { wanted: ONE, inForce: ONE } }), 'another version is in force');
 });
@@ -203,11 +203,11 @@ test('the plan announces a contract that comes with a release', () => {
 
 test('a version from before the contract is refused once that is applied', () => {
   const applied = input({ contract: { ...PENDING, state: 'applied' } });
-  assert.match(closedWay(ONE, applied) ?? '', /^V5__less\.sql is applied .* can't work/);
-  assert.match(closedWay({ ...ONE, contract: '4.9' }, applied) ?? '', /^V5__less\.sql/);
-  assert.equal(closedWay({ ...TWO }, applied), undefined);
-  assert.equal(closedWay(THREE, applied), undefined);
-  assert.equal(closedWay(ONE, input()), undefined, 'before it is applied the way is open');
+  assert.match(downgradeBlocker(ONE, applied) ?? '', /^V5__less\.sql is applied .* can't work/);
+  assert.match(downgradeBlocker({ ...ONE, contract: '4.9' }, applied) ?? '', /^V5__less\.sql/);
+  assert.equal(downgradeBlocker({ ...TWO }, applied), undefined);
+  assert.equal(downgradeBlocker(THREE, applied), undefined);
+  assert.equal(downgradeBlocker(ONE, input()), undefined, 'before it is applied the way is open');
 });
 
 const anyInstance = fc.record({

@@ -9,18 +9,10 @@ import { compareVersions } from '../migration/migration-set.ts';
 import { closedWayText } from '../migration/release-phase.ts';
 import type { ContractObservation, InstanceObservation, Observation } from '../platform/observation.ts';
 import type { Prepared } from '../platform/platform.ts';
+import type { ContractStatus } from '../platform/status.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
 import type { Desired } from './desired.ts';
 import type { Waiting } from './phase.ts';
-
-/** How far the contract is, for people. */
-export interface ContractStatus {
-  readonly state: 'pending' | 'running' | 'held' | 'applied';
-  /** Names of the files, as far as they are known. */
-  readonly files: readonly string[];
-  /** What it waits for, what went wrong and what to do, or what it means that it is applied. */
-  readonly reason: string;
-}
 
 export interface ContractFacts {
   readonly desired: Desired;
@@ -32,7 +24,7 @@ const REMEDY =
 
 /** Returns undefined when there is no contract, or when that is not known yet. */
 export function contractStatus(facts: ContractFacts): ContractStatus | undefined {
-  const contract = contractInForce(facts);
+  const contract = activeContract(facts);
   if (contract === undefined) return undefined;
   const { files } = contract;
   switch (contract.state) {
@@ -40,7 +32,7 @@ export function contractStatus(facts: ContractFacts): ContractStatus | undefined
     case 'unknown':
       return undefined;
     case 'pending':
-      return { state: 'pending', files, reason: contractObstacle(facts) ?? 'is due' };
+      return { state: 'pending', files, reason: contractBlocker(facts) ?? 'is due' };
     case 'running':
       return { state: 'running', files, reason: contract.progress ?? 'is being applied' };
     case 'retry':
@@ -57,14 +49,14 @@ export function contractStatus(facts: ContractFacts): ContractStatus | undefined
 }
 
 /** Returns the observed contract, provided that it belongs to the active set of migration files. */
-export function contractInForce({ desired, observed }: ContractFacts): ContractObservation | undefined {
+export function activeContract({ desired, observed }: ContractFacts): ContractObservation | undefined {
   const { contract } = observed.migrations;
   const set = desired.inForce?.migrationSet;
   return set !== undefined && contract?.set === set ? contract : undefined;
 }
 
 /** Returns the reason why the contract may not be applied now. */
-export function contractObstacle({ desired, observed }: ContractFacts): string | undefined {
+export function contractBlocker({ desired, observed }: ContractFacts): string | undefined {
   const { inForce, accepted } = desired;
   if (inForce === undefined) return 'waits until a version is in force';
   if (hasBegunContract(desired)) return undefined;
@@ -110,9 +102,9 @@ function missingOf(
  * Returns the reason why an earlier version cannot be deployed again: the active release's contract has removed what it
  * needs.
  */
-export function closedWay(wanted: Prepared, { desired, observed }: ContractFacts): string | undefined {
+export function downgradeBlocker(wanted: Prepared, { desired, observed }: ContractFacts): string | undefined {
   const { inForce } = desired;
-  const contract = contractInForce({ desired, observed });
+  const contract = activeContract({ desired, observed });
   if (inForce?.contract === undefined || contract?.state !== 'applied') return undefined;
   if (wanted.contract !== undefined && compareVersions(wanted.contract, inForce.contract) >= 0)
     return undefined;
@@ -135,7 +127,7 @@ export function announcedContract(wanted: Prepared, inForce: Prepared | undefine
 export function waitsForContract(facts: ContractFacts): string | undefined {
   const { wanted, inForce } = facts.desired;
   if (inForce === undefined || wanted.migrationSet === inForce.migrationSet) return undefined;
-  const state = contractInForce(facts)?.state;
+  const state = activeContract(facts)?.state;
   if (state === undefined || !COMES_BY_ITSELF.has(state)) return undefined;
   if (isFailing(inForce, facts) && !hasBegunContract(facts.desired)) return undefined;
   const reason = contractStatus(facts)?.reason ?? 'it is not known yet whether there is one';

@@ -1,13 +1,13 @@
 /** The operations that a running application's controller offers, on both platforms. */
+import type { Status } from '../platform/status.ts';
 import type { Explanation, UserQuestion } from '../routing/explain.ts';
 import type { NamedPhasePlan } from './plan.ts';
-import type { Status } from './status.ts';
 
 /**
  * A status as a client reports it. On a cluster, `problem` is the message of the `Stalled` condition, which a person
  * must fix.
  */
-export interface ShownStatus extends Status {
+export interface AppStatus extends Status {
   readonly problem?: string;
 }
 
@@ -18,15 +18,15 @@ export type Detail = 'brief' | 'full';
 export interface ApplicationControl {
   /** The polling interval that suits this platform, in ms. */
   readonly pace: number;
-  status(detail?: Detail): Promise<ShownStatus | undefined>;
+  status(detail?: Detail): Promise<AppStatus | undefined>;
   /** Explains which instance owns a user, and why. */
   explain(question: UserQuestion): Promise<Explanation>;
   /** Sets instance counts, by service. */
-  scale(counts: Readonly<Record<string, number>>): Promise<ShownStatus | undefined>;
+  scale(counts: Readonly<Record<string, number>>): Promise<AppStatus | undefined>;
   /** Replaces every instance of a service. */
-  restart(service: string): Promise<ShownStatus | undefined>;
+  restart(service: string): Promise<AppStatus | undefined>;
   /** Retries migrations that have failed. */
-  migrate(): Promise<ShownStatus | undefined>;
+  migrate(): Promise<AppStatus | undefined>;
 }
 
 /**
@@ -35,7 +35,7 @@ export interface ApplicationControl {
  */
 export interface MachineControl extends ApplicationControl {
   /** Reloads the file. */
-  apply(shell: Readonly<Record<string, string>>): Promise<ShownStatus | undefined>;
+  apply(shell: Readonly<Record<string, string>>): Promise<AppStatus | undefined>;
   /** Returns what `apply` would do now. */
   preview(shell: Readonly<Record<string, string>>): Promise<readonly NamedPhasePlan[]>;
   /** Stops the application, and resolves when no process is left. */

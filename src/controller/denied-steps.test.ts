@@ -7,7 +7,7 @@ import { StepRefused, type Prepared } from '../platform/platform.ts';
 import type { ClusterStep, ReleaseStep } from '../platform/step.ts';
 import { conditionsOf } from './conditions.ts';
 import { LoadScaling } from './load-scaling.ts';
-import { reconcile, type RoundResult } from './reconcile.ts';
+import { reconcile, type ReconcileResult } from './reconcile.ts';
 
 const APP = parseApp(
   'name: shop\nservices:\n  web: { image: web:1 }\n  pay: { image: pay:1 }\nroutes: { /: web }\n',
@@ -36,7 +36,7 @@ test('what was carried out before a round was overtaken is told all the same', a
 });
 
 /** @param done gets the names of the objects that were applied */
-function round(apply: (step: ClusterStep) => Promise<void>, done: string[]): Promise<RoundResult> {
+function round(apply: (step: ClusterStep) => Promise<void>, done: string[]): Promise<ReconcileResult> {
   return reconcile({
     scaling: new LoadScaling(),
     platform: {

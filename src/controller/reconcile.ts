@@ -2,9 +2,9 @@
  * Reconciles one application on a cluster, carrying out its steps in order. It uses only what is stored in the cluster,
  * so it can be interrupted anywhere and repeated by any controller. When nothing has changed it writes nothing.
  */
+import type { App } from '../app/model.ts';
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
-import type { App } from '../app/model.ts';
 import type { Observation } from '../platform/observation.ts';
 import {
   SecretIsMissing,
@@ -13,20 +13,21 @@ import {
   type Settings,
   type SettingsStore,
 } from '../platform/platform.ts';
+import type { Status } from '../platform/status.ts';
 import { partOf, type ClusterStep, type ReleaseStep } from '../platform/step.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { TableChange } from '../routing/table-history.ts';
 import { followsUsers } from '../scaling/load.ts';
 import type { Desired } from './desired.ts';
+import type { HealthFacts } from './health-conditions.ts';
 import type { LoadScaling } from './load-scaling.ts';
+import { observeAndPlan } from './observe-and-plan.ts';
 import { CLUSTER_PHASES } from './plan.ts';
-import { planRound } from './round.ts';
-import type { SideFacts } from './side-conditions.ts';
-import { statusOf, type Status } from './status.ts';
+import { statusOf } from './status.ts';
 import { unreadyInstances } from './unready-instances.ts';
 
 /** What a reconciliation needs from the cluster. */
-export interface RoundPlatform<P extends Prepared> {
+export interface ReconcilePlatform<P extends Prepared> {
   /** @throws UserError when the application refers to something that the cluster lacks */
   prepare(app: App): P;
   observe(wanted: P, inForce: P | undefined): Promise<Observation>;
@@ -41,8 +42,8 @@ export interface RoundPlatform<P extends Prepared> {
   history(service: string): readonly TableChange[];
 }
 
-export interface RoundInput<P extends Prepared> {
-  readonly platform: RoundPlatform<P>;
+export interface ReconcileInput<P extends Prepared> {
+  readonly platform: ReconcilePlatform<P>;
   readonly store: SettingsStore;
   /** The desired version, or the reason why the spec is invalid. */
   readonly wanted: App | UserError;
@@ -56,7 +57,7 @@ export interface RoundInput<P extends Prepared> {
   readonly done: (step: ReleaseStep | ClusterStep) => void;
 }
 
-export interface RoundResult extends SideFacts {
+export interface ReconcileResult extends HealthFacts {
   /** Undefined when there is no usable version at all. */
   readonly status?: Status;
   /** Why the desired version cannot be used. The active version keeps running. */
@@ -80,13 +81,13 @@ export interface RoundResult extends SideFacts {
 }
 
 /** @throws the platform's error when a step fails; the caller must then reconcile again */
-export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promise<RoundResult> {
+export async function reconcile<P extends Prepared>(input: ReconcileInput<P>): Promise<ReconcileResult> {
   const { platform, store, scaling } = input;
   const settings = await store.load();
   const { desired, ...wrong } = prepared(input, settings);
   const known = { ...wrong, ...defined({ refused: settings.refused }) };
   if (desired === undefined) return { leaving: false, awaitsRouters: false, ...known };
-  const round = await planRound(desired, { platform, phases: CLUSTER_PHASES, scaling });
+  const round = await observeAndPlan(desired, { platform, phases: CLUSTER_PHASES, scaling });
   const { observed, steps } = round;
   const status = statusOf({ ...round, history: (service) => platform.history(service), atWork: false });
   const denied = await carryOut(steps, { ...input, settings, desired });
@@ -109,7 +110,7 @@ export async function reconcile<P extends Prepared>(input: RoundInput<P>): Promi
 
 type PlannedStep = ReleaseStep | ClusterStep;
 
-interface Work<P extends Prepared> extends RoundInput<P> {
+interface Work<P extends Prepared> extends ReconcileInput<P> {
   readonly settings: Settings;
   readonly desired: Desired & { readonly wanted: P; readonly inForce?: P };
 }
@@ -182,7 +183,7 @@ async function refusalOf(applied: Promise<void>): Promise<string | undefined> {
   }
 }
 
-interface PreparedRound<P extends Prepared> {
+interface PreparedVersions<P extends Prepared> {
   readonly desired?: Desired & { readonly wanted: P; readonly inForce?: P };
   readonly problem?: string;
   readonly lacksSecret?: boolean;
@@ -190,9 +191,9 @@ interface PreparedRound<P extends Prepared> {
 
 /** If the spec is unusable, the active version also serves as the desired one. */
 function prepared<P extends Prepared>(
-  { platform, wanted: app }: RoundInput<P>,
+  { platform, wanted: app }: ReconcileInput<P>,
   settings: Settings,
-): PreparedRound<P> {
+): PreparedVersions<P> {
   const attempted = app instanceof UserError ? app : attempt(platform, app);
   const inForce = usable(platform, settings.inForce);
   const wanted = attempted instanceof UserError ? inForce : attempted;
@@ -210,12 +211,12 @@ function prepared<P extends Prepared>(
  * Returns undefined for a stored version that can no longer be prepared. If the desired version has the same problem,
  * it reports it.
  */
-function usable<P extends Prepared>(platform: RoundPlatform<P>, app: App | undefined): P | undefined {
+function usable<P extends Prepared>(platform: ReconcilePlatform<P>, app: App | undefined): P | undefined {
   const found = app && attempt(platform, app);
   return found instanceof UserError ? undefined : found;
 }
 
-function attempt<P extends Prepared>(platform: RoundPlatform<P>, app: App): P | UserError {
+function attempt<P extends Prepared>(platform: ReconcilePlatform<P>, app: App): P | UserError {
   try {
     return platform.prepare(app);
   } catch (error) {

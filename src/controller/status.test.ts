@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseApp } from '../app/parse.ts';
 import type { InstanceObservation, InstanceState, Observation } from '../platform/observation.ts';
+import type { InstanceStatus, ServiceStatus } from '../platform/status.ts';
+import type { TableChange } from '../routing/table-history.ts';
 import { alike } from '../routing/tables/member.ts';
 import { steadyTable } from '../routing/tables/steady.ts';
-import type { TableChange } from '../routing/table-history.ts';
-import { statusOf, withPins, type InstanceStatus, type ServiceStatus } from './status.ts';
+import { statusOf, withStickySessions } from './status.ts';
 
 const app = parseApp(
   'name: shop\nservices:\n  login: { run: x, stateful: { key: { header: u } } }\nroutes: { /: login }\n',
@@ -51,7 +52,7 @@ function login(
   const desired = { wanted, inForce: wanted, scale: {} };
   const tables = { login: of.table };
   const input = { desired, observed, phases: [], tables, history: () => of.history ?? [], atWork: false };
-  return withPins(statusOf(input), { login: of.pins ?? {} }).services[0];
+  return withStickySessions(statusOf(input), { login: of.pins ?? {} }).services[0];
 }
 
 test('a leaving instance shows who is left, and until when they may stay', () => {

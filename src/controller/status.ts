@@ -1,110 +1,26 @@
-/** The answer to `status`: the whole application in one value. Pure. */
-import { hostAndPort } from '../base/host-and-port.ts';
-import { defined } from '../base/defined.ts';
+/** Computes an application's status from the desired state, an observation and the plan. Pure. */
 import type { App, Service } from '../app/model.ts';
-import type {
-  BackendObservation,
-  DatabaseMember,
-  InstanceObservation,
-  Observation,
-} from '../platform/observation.ts';
+import { defined } from '../base/defined.ts';
+import { hostAndPort } from '../base/host-and-port.ts';
+import { COMPONENT_NAMES, isFailedState } from '../platform/components.ts';
+import type { BackendObservation, InstanceObservation, Observation } from '../platform/observation.ts';
+import {
+  COMPONENT_SCHEMAS,
+  type ComponentName,
+  type CopiesStatus,
+  type InstanceStatus,
+  type ServiceStatus,
+  type Status,
+} from '../platform/status.ts';
 import { isCopied, type CopiedTable } from '../routing/hand-over/copied-table.ts';
 import { NOBODY, slotCounts, type OwnerTable } from '../routing/owner-table.ts';
 import { latestLoss, type Loss, type TableChange } from '../routing/table-history.ts';
-import { contractStatus, type ContractStatus } from './contract.ts';
 import { WARM } from '../routing/warm-up.ts';
-import type { Desired } from './desired.ts';
 import { instanceCount } from '../scaling/instance-count.ts';
-import type { Waiting } from './phase.ts';
-import { speaksNoHandOver } from './phases/sessions.ts';
+import { contractStatus } from './contract.ts';
+import type { Desired } from './desired.ts';
+import { lacksHandoffProtocol } from './phases/sessions.ts';
 import { isSettled, type NamedPhasePlan } from './plan.ts';
-
-export interface InstanceStatus {
-  readonly id: string;
-  readonly state: string;
-  readonly pid: number | null;
-  readonly address: string;
-  readonly incarnation: string;
-  /** Milliseconds since the epoch. */
-  readonly since: number;
-  /** Deaths in a row without a stable life. */
-  readonly failures: number;
-  readonly failed: boolean;
-  /** Share of the users it owns, 0 to 1; stateful services only. */
-  readonly share?: number;
-  /** While it warms up: the part of its full share that it has, 0 to 1. */
-  readonly warm?: number;
-  /**
-   * Sessions that it has. Of services that hand them over by its own word, as their owner; of others users that the router
-   * keeps there, which is counted only for whoever asks.
-   */
-  readonly sessions?: number;
-  /** Users that are still with it while it leaves, and until when (ms since the epoch) they may. */
-  readonly pinned?: number;
-  readonly leaveBy?: number;
-  readonly problem?: string;
-  /** The machine that it runs on, where there are several. */
-  readonly node?: string;
-}
-
-export interface ServiceStatus {
-  readonly name: string;
-  readonly stateful: boolean;
-  readonly wanted: number;
-  readonly ready: number;
-  readonly epoch?: number;
-  /** Of a service that hands sessions over. */
-  readonly copies?: CopiesStatus;
-  /** The last time that sessions were lost, for a day. */
-  readonly lost?: Loss;
-  readonly instances: readonly InstanceStatus[];
-}
-
-/** What would be lost, or is held up, if an instance ended now. */
-export interface CopiesStatus {
-  /** Slots without a second owner, and slots whose second owner has not got everything yet. */
-  readonly alone: number;
-  readonly incomplete: number;
-  /** Sessions with a change that the second owner does not have. */
-  readonly pending: number;
-  /** Instances that do not answer. */
-  readonly silent: readonly string[];
-}
-
-export interface Status {
-  readonly name: string;
-  readonly url: string | null;
-  readonly state: 'ready' | 'changing' | 'failing';
-  readonly services: readonly ServiceStatus[];
-  readonly database: {
-    readonly topology: string;
-    readonly state: string;
-    readonly address?: string;
-    readonly pid?: number;
-    readonly problem?: string;
-    /** Of servers that Holdfast runs. */
-    readonly members?: readonly DatabaseMember[];
-  };
-  readonly migrations: {
-    readonly state: string;
-    readonly applied: number;
-    readonly pending: number;
-    readonly problem?: string;
-    /** Of the release in force. */
-    readonly contract?: ContractStatus;
-  };
-  /** Of an application that has one. */
-  readonly ledger?: {
-    readonly state: string;
-    readonly address?: string;
-    readonly pid?: number;
-    readonly problem?: string;
-  };
-  readonly router: { readonly state: string; readonly pid?: number; readonly problem?: string };
-  readonly waiting: readonly Waiting[];
-  /** On a cluster: warnings about pods that are missing or share a node. Absent when there is none. */
-  readonly redundancy?: readonly string[];
-}
 
 export interface StatusInput {
   readonly desired: Desired;
@@ -120,30 +36,37 @@ export interface StatusInput {
 export function statusOf(input: StatusInput): Status {
   const { desired, observed, phases, atWork } = input;
   const { app } = desired.wanted;
-  const { database, migrations, router } = observed;
+
   const waiting = phases.flatMap((phase) => phase.waiting);
   const { inForce } = desired;
   const names = new Set([...(inForce?.app.services ?? []), ...app.services].map((s) => s.name));
   return {
     name: app.name,
-    url: router.url ?? null,
+    url: observed.router.url ?? null,
     state: isSettled(phases) && !atWork ? 'ready' : hasFailed(input) ? 'failing' : 'changing',
     services: [...names].map((name) => serviceStatus(name, input)),
-    database: {
-      topology: app.database?.topology ?? 'none',
-      ...given(database, ['state', 'address', 'pid', 'problem', 'members']),
-    },
-    migrations: {
-      ...given(migrations, ['state', 'applied', 'pending', 'problem']),
-      ...defined({ contract: contractStatus(input) }),
-    },
-    ...(observed.ledger === undefined
-      ? {}
-      : { ledger: given(observed.ledger, ['state', 'address', 'pid', 'problem']) }),
-    router: given(router, ['state', 'pid', 'problem']),
+    ...componentStatuses(input),
     waiting,
     ...redundancyWarnings(observed),
   };
+}
+
+/** Copies the fields that each component's schema names from its observation. */
+function componentStatuses(input: StatusInput): Pick<Status, ComponentName> {
+  const { desired, observed } = input;
+  const facts: { [Name in ComponentName]?: Status[Name] } = {
+    ...observed,
+    database: { ...observed.database, topology: desired.wanted.app.database?.topology ?? 'none' },
+    migrations: {
+      ...given(observed.migrations, ['state', 'applied', 'pending', 'problem']),
+      ...defined({ contract: contractStatus(input) }),
+    },
+  };
+  const statuses = COMPONENT_NAMES.flatMap((name) => {
+    const own: Readonly<Record<string, unknown>> | undefined = facts[name];
+    return own === undefined ? [] : [[name, given(own, Object.keys(COMPONENT_SCHEMAS[name].shape))]];
+  });
+  return Object.fromEntries(statuses) as Pick<Status, ComponentName>;
 }
 
 function redundancyWarnings({ redundancy }: Observation): Pick<Status, 'redundancy'> {
@@ -155,11 +78,8 @@ function redundancyWarnings({ redundancy }: Observation): Pick<Status, 'redundan
 function hasFailed(input: StatusInput): boolean {
   const { desired, observed } = input;
   return (
-    desired.inForce?.app.services.some((service) => speaksNoHandOver(service, input)) === true ||
-    observed.migrations.state === 'held' ||
-    observed.database.state === 'failed' ||
-    observed.ledger?.state === 'failed' ||
-    observed.router.state === 'failed' ||
+    desired.inForce?.app.services.some((service) => lacksHandoffProtocol(service, input)) === true ||
+    COMPONENT_NAMES.some((name) => isFailedState(observed[name]?.state)) ||
     observed.instances.some((instance) => instance.state !== 'ready' && failsAsWanted(instance, desired))
   );
 }
@@ -172,11 +92,11 @@ function failsAsWanted({ failed, service, template }: InstanceObservation, { wan
 }
 
 /** How long a session loss stays in the status, in ms. */
-const LOSS_TOLD_FOR = 24 * 3_600_000;
+const LOSS_REPORTED_FOR = 24 * 3_600_000;
 
 function recentLoss(history: readonly TableChange[], now: number): Loss | undefined {
   const loss = latestLoss(history);
-  return loss !== undefined && now - loss.at < LOSS_TOLD_FOR ? loss : undefined;
+  return loss !== undefined && now - loss.at < LOSS_REPORTED_FOR ? loss : undefined;
 }
 
 function serviceStatus(name: string, input: StatusInput): ServiceStatus {
@@ -222,7 +142,7 @@ function instancesStatus(
  * Adds the router's sticky session counts to a status.
  * @param pins the counts by service and instance
  */
-export function withPins(
+export function withStickySessions(
   status: Status,
   pins: Readonly<Record<string, Readonly<Record<string, number>>>>,
 ): Status {
@@ -301,7 +221,7 @@ function findService(app: App | undefined, name: string): App['services'][number
   return app?.services.find((service) => service.name === name);
 }
 
-/** The named properties that have a value. */
+/** Picks the named properties that have a value. */
 function given<T extends object, K extends keyof T>(from: T, keys: readonly K[]): Pick<T, K> {
   return Object.fromEntries(
     keys.flatMap((key) => (from[key] === undefined ? [] : [[key, from[key]]])),

@@ -25,10 +25,10 @@ export interface Writes {
 }
 
 /** False when writes stay away for too long. */
-export async function untilAcknowledged(isSo: () => boolean, signal: AbortSignal): Promise<boolean> {
+export async function untilAcknowledged(isExpected: () => boolean, signal: AbortSignal): Promise<boolean> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(WRITES_TIMEOUT)]);
-  while (!isSo() && !limit.aborted) await sleep(WRITE_PAUSE);
-  return isSo();
+  while (!isExpected() && !limit.aborted) await sleep(WRITE_PAUSE);
+  return isExpected();
 }
 
 /** Waits for `work` no longer than until the user has ended it. @throws Interrupted */

@@ -5,12 +5,12 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { controlClient } from '../../src/cli/control-client.ts';
-import type { InstanceStatus, Status } from '../../src/controller/status.ts';
+import { controlClient } from '../../src/client/machine/control-client.ts';
 import { controlSocket } from '../../src/platform/machine/state-folder.ts';
+import type { InstanceStatus, Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
-import type { AppFolder } from '../support/app-folder.ts';
 import { statusWhen } from '../machine-services/support.ts';
+import type { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { exampleApp } from './example-app.ts';
 import { roundRobin } from './round-robin.ts';

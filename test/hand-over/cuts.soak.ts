@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Status } from '../../src/controller/status.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';

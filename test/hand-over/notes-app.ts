@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Status } from '../../src/controller/status.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { runTwice } from '../session/support/load.ts';
 import { AppFolder } from '../support/app-folder.ts';

@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Status } from '../../src/controller/status.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { statusWhen } from '../machine-services/support.ts';
 import { runTwice } from '../session/support/load.ts';
 import { AppFolder, killNow } from '../support/app-folder.ts';

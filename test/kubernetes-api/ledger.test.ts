@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { clusterLedger } from '../../src/cli/ledger/cluster-ledger.ts';
+import { connectLedger } from '../../src/client/connect.ts';
 import type { Ledger } from '../../src/ledger/client/ledger.ts';
 import { LedgerRefusedError } from '../../src/ledger/client/ledger-error.ts';
 import { clusterCheckpoints } from '../../src/platform/kubernetes/ledger-checkpoints.ts';
@@ -34,10 +34,8 @@ async function ledgerOn(t: TestContext, answer: Answer): Promise<{ ledger: Ledge
   await writeFile(join(folder, 'config'), JSON.stringify(config));
   const { signal } = new AbortController();
   const about = { cwd: folder, env: { KUBECONFIG: join(folder, 'config') }, interrupted: signal };
-  const ledger = await clusterLedger(
-    { context: '.' },
-    { ...about, hurried: signal, stdout: process.stdout, stderr: process.stderr },
-  );
+  const access = await connectLedger({ ...about, context: '.', hurried: signal, notify: assert.fail });
+  const ledger = await access.connect();
   return { ledger, api };
 }
 

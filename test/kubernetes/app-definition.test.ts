@@ -8,11 +8,11 @@ import { after, before, test } from 'node:test';
 import { stringify } from 'yaml';
 import { valueAt } from '../../src/base/raw-value.ts';
 import type { KubeObject } from '../../src/kube/kube-object.ts';
-import type { Status } from '../../src/controller/status.ts';
-import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { ciValues, exampleSpec } from '../charts/ci-values.ts';
 import { HELMS, podIn, program, template } from '../charts/helm.ts';
 import { SCHEMA_LOCATION, writeObjectSchemas } from '../charts/object-schemas.ts';
+import { emptyCluster, type EmptyCluster } from './support/empty-cluster.ts';
 
 const API_GROUPS = [
   'api/v1',

@@ -1,10 +1,10 @@
 /** An application as frameworks make them, on a cluster: a command of its own migrates, and a worker listens to nobody. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Status } from '../../src/controller/status.ts';
+import { version } from '../../src/base/own-build.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
-import { version } from '../../src/base/own-build.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { buildImages } from './support/cluster.ts';

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { randomFrom, type Random } from '../support/random.ts';
 import type { AddressWriters } from './support/address-writers.ts';
 import { startHoldfast, type Holdfast } from './support/holdfast.ts';

@@ -1,10 +1,10 @@
 /** On a cluster, too, the number of instances follows users and requests. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';
 import type { AppObject, Pod, Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { routerStates, tokenSecret } from '../../src/platform/kubernetes/router-states.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
 import { askAs } from '../routing/load.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';

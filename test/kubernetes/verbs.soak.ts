@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
 import type { AppObject, ConfigMap } from '../../src/platform/kubernetes/observe/kinds.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { until } from '../cluster/until.ts';
+import type { AppFolder, Result } from '../support/app-folder.ts';
+import { soak } from '../support/soak.ts';
 import { buildImages } from './support/cluster.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
 import { loadUnderTags } from './support/more-tags.ts';
-import type { AppFolder, Result } from '../support/app-folder.ts';
-import { soak } from '../support/soak.ts';
 import { onCluster, shopFolder } from './support/shop-folder.ts';
 
 const LOGIN = 'localhost/community/login';

@@ -1,8 +1,8 @@
 /** What the verbs tell of an application after Holdfast itself was uninstalled: it runs on, and nobody looks after it. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import type { Status } from '../../src/controller/status.ts';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';
+import type { Status } from '../../src/platform/status.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import {
   CONTROLLER_NAMESPACE,

@@ -12,10 +12,11 @@ import { loadApp } from '../../src/app/load.ts';
 import { limitWords } from '../../src/capacity/limit/limit.ts';
 import { nameLimit } from '../../src/capacity/limit/name-limit.ts';
 import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
-import { testedApplication, type TestedApplication } from '../../src/cli/load/tested-application.ts';
-import { withLoad } from '../../src/cli/capacity/capacity-load.ts';
-import { playedCalls } from '../../src/cli/load/played-calls.ts';
-import type { VerbContext } from '../../src/cli/verb.ts';
+import { testedApplication, type TestedApplication } from '../../src/load/machine/tested-application.ts';
+import { withLoad } from '../../src/capacity/machine/measure.ts';
+import { loadPodCalls } from '../../src/daemon/load/calls.ts';
+import type { Target } from '../../src/client/app-client.ts';
+import { connectMachine } from '../../src/client/machine/machine-client.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';
@@ -83,7 +84,7 @@ test('capacity', async (t) => {
       const never = new Promise<never>(() => undefined);
       const watchedAs = (DATABASE_URL: string) => {
         const context = { env: { DATABASE_URL }, interrupted: new AbortController().signal };
-        return playedCalls({ playing: never, over: never, finish: () => undefined, context }).watchDatabase(
+        return loadPodCalls({ playing: never, over: never, finish: () => undefined, context }).watchDatabase(
           1_000,
         );
       };
@@ -159,12 +160,12 @@ test('capacity', async (t) => {
   });
 });
 
-async function testedIn(app: AppFolder): Promise<{ context: VerbContext; tested: TestedApplication }> {
+async function testedIn(app: AppFolder): Promise<{ context: Target; tested: TestedApplication }> {
   const never = new AbortController().signal;
-  const { stdout, stderr, env } = process;
-  const context: VerbContext = { stdout, stderr, env, cwd: app.path, interrupted: never, hurried: never };
+  const { env } = process;
+  const context: Target = { notify: () => undefined, env, cwd: app.path, interrupted: never, hurried: never };
   const found = await loadApp(undefined, app.path);
-  const tested = await testedApplication(found.app, found.folder, { options: {}, context });
+  const tested = await testedApplication(found.app, await connectMachine(context), context);
   return { context, tested };
 }
 

@@ -5,7 +5,7 @@ import { mkdtempDisposable, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Status } from '../../src/controller/status.ts';
+import type { Status } from '../../src/platform/status.ts';
 import { AppFolder } from '../support/app-folder.ts';
 import { eventually } from '../support/haproxy.ts';
 import { services } from '../support/services.ts';

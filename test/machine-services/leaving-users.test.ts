@@ -1,7 +1,7 @@
 /** What whoever changes the number of instances is told: who had to leave, and that somebody else wanted otherwise. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { InstanceStatus, Status } from '../../src/controller/status.ts';
+import type { InstanceStatus, Status } from '../../src/platform/status.ts';
 import type { Explanation } from '../../src/routing/explain.ts';
 import { askAs } from '../routing/load.ts';
 import { AppFolder } from '../support/app-folder.ts';

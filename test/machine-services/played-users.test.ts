@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
 import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
-import { withUsers } from '../../src/cli/load/played-users.ts';
+import { withUsers } from '../../src/load/virtual-users.ts';
 
 const scenario = parseScenario('start: [{ path: /in }]\nsteps: [{ path: / }]\nend: [{ path: /out }]', 'test');
 
@@ -21,7 +21,7 @@ async function placeWith(t: TestContext, answer: RequestListener) {
     tested: { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
     interrupted: first.signal,
     hurried: second.signal,
-    stderr: { write: (text: string) => told.push(text) },
+    notify: (text: string) => told.push(`${text}\n`),
   };
   return { place, asked, told, ctrlC: () => (first.signal.aborted ? second : first).abort() };
 }

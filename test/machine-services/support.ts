@@ -1,7 +1,7 @@
 /** What the tests of the services' faults share: files of small applications, and waiting for a status. */
-import { controlClient } from '../../src/cli/control-client.ts';
-import type { InstanceStatus, ServiceStatus, Status } from '../../src/controller/status.ts';
+import { controlClient } from '../../src/client/machine/control-client.ts';
 import { controlSocket } from '../../src/platform/machine/state-folder.ts';
+import type { InstanceStatus, ServiceStatus, Status } from '../../src/platform/status.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { Looks } from '../support/looks.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
-import { controllerBuild } from '../../src/cli/control-client.ts';
+import { controllerBuild } from '../../src/client/machine/control-client.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import { environmentOf } from '../../src/platform/machine/lock-holder.ts';
 import { controlSocket } from '../../src/platform/machine/state-folder.ts';

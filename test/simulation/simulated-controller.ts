@@ -8,8 +8,8 @@ import { LoadScaling } from '../../src/controller/load-scaling.ts';
 import { PerApp } from '../../src/platform/kubernetes/per-app.ts';
 import type { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
 import { LoadLooks } from '../../src/scaling/load-looks.ts';
-import { lookAfter, type RoundSurroundings } from '../../src/cli/cluster-round.ts';
-import type { RoundPlatform } from '../../src/controller/reconcile.ts';
+import { reconcileApp, type ReconcileContext } from '../../src/daemon/operator/reconcile-app.ts';
+import type { ReconcilePlatform } from '../../src/controller/reconcile.ts';
 import { KubeApiError, KubeUnreachable } from '../../src/kube/kube-error.ts';
 import type { KubeClient } from '../../src/kube/kube-client.ts';
 import { roundParts } from '../../src/platform/kubernetes/application-round.ts';
@@ -36,9 +36,9 @@ export const KINDS: readonly Kind[] = [
 export const IMAGES = { holdfast: 'holdfast:1', database: 'holdfast-database:1', pullPolicy: 'Never' };
 
 /** A controller that does something wrong, to see that it is caught. */
-export type Variant = (platform: ClusterPlatform) => RoundPlatform<ClusterPrepared>;
+export type Variant = (platform: ClusterPlatform) => ReconcilePlatform<ClusterPrepared>;
 
-type VariantParts = Awaited<ReturnType<RoundSurroundings['parts']>>;
+type VariantParts = Awaited<ReturnType<ReconcileContext['parts']>>;
 
 /** The end of the process: nothing catches it. */
 class Killed extends Error {}
@@ -171,7 +171,7 @@ export class SimulatedController {
       const { platform, ...others } = await roundParts(around, object);
       return { ...others, platform: this.#variant(platform) };
     };
-    const looked = await lookAfter(`default/${this.#app}`, { ...around, parts }, () => true);
+    const looked = await reconcileApp(`default/${this.#app}`, { ...around, parts }, () => true);
     this.#awaitsRouters = looked?.result.awaitsRouters === true;
   }
 

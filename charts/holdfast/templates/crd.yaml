@@ -743,21 +743,21 @@ spec:
                   message: a service cannot be called ledger beside a ledger
             status:
               type: object
-              description: What the controller sees and does.
+              description: What the controller observes and does.
               properties:
                 observedGeneration:
                   type: integer
                   format: int64
-                  description: The generation of the App that the rest of the status is about.
+                  description: The generation of the App that the rest of the status describes.
                 takesReleases:
                   type: boolean
-                  description: The controller takes over what a release of Helm says.
+                  description: The controller applies the spec that a Helm release has recorded.
                 controllerVersion:
                   type: string
                   description: The version of Holdfast that has written this status.
                 conditions:
                   type: array
-                  description: Ready, Reconciling and Stalled, in the terms of kstatus, and others.
+                  description: Ready, Reconciling and Stalled as kstatus defines them, and further conditions.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -779,7 +779,7 @@ spec:
                       observedGeneration:
                         type: integer
                         format: int64
-                        description: The generation that this is about.
+                        description: The generation that this condition describes.
                         minimum: 0
                       lastTransitionTime:
                         type: string
@@ -806,7 +806,7 @@ spec:
                   description: The name of the application.
                 url:
                   type: string
-                  description: Where users reach it.
+                  description: The URL at which users reach it.
                   nullable: true
                 state:
                   type: string
@@ -822,60 +822,60 @@ spec:
                         description: The name of the service.
                       stateful:
                         type: boolean
-                        description: Whether it keeps the sessions of its users.
+                        description: Whether it keeps its users' sessions in memory.
                       wanted:
                         type: integer
                         format: int64
-                        description: How many instances there should be.
+                        description: The desired number of instances.
                       ready:
                         type: integer
                         format: int64
-                        description: How many instances are ready.
+                        description: The number of ready instances.
                       epoch:
                         type: integer
                         format: int64
                         description: The epoch of its owner table.
                       copies:
                         type: object
-                        description: Whether every session is at two instances; of services that hand sessions over.
+                        description: "With handoff: whether every session has a replica."
                         properties:
                           alone:
                             type: integer
                             format: int64
-                            description: Slots without a second owner.
+                            description: Slots without a backup owner.
                           incomplete:
                             type: integer
                             format: int64
-                            description: Slots whose second owner has not got everything yet.
+                            description: Slots whose backup owner is still receiving their sessions.
                           pending:
                             type: integer
                             format: int64
-                            description: Sessions with a change that the second owner does not have.
+                            description: Sessions with a change that the backup owner does not have yet.
                           silent:
                             type: array
                             items:
                               type: string
-                              description: An instance that does not answer.
+                              description: An unresponsive instance.
                             x-kubernetes-list-type: atomic
                       lost:
                         type: object
-                        description: The last time that sessions were lost, for a day.
+                        description: The last loss of sessions. It is reported for one day.
                         properties:
                           slots:
                             type: integer
                             format: int64
-                            description: Of how many slots.
+                            description: How many slots lost their sessions.
                           epoch:
                             type: integer
                             format: int64
-                            description: The epoch of the owner table that went on without them.
+                            description: The epoch of the owner table that continued without them.
                           at:
                             type: integer
                             format: int64
-                            description: When, in ms since the epoch.
+                            description: When it happened, in ms since the epoch.
                           reason:
                             type: string
-                            description: Why.
+                            description: Why they were lost.
                       instances:
                         type: array
                         items:
@@ -884,124 +884,124 @@ spec:
                           properties:
                             id:
                               type: string
-                              description: Its name.
+                              description: The name of the instance, which is the name of its pod on a cluster.
                             state:
                               type: string
-                              description: How it is.
+                              description: starting, ready, unready, leaving, stopping or dead.
                             pid:
                               type: integer
                               format: int64
-                              description: Its process, on a machine.
+                              description: The process id, on a machine.
                               nullable: true
                             address:
                               type: string
-                              description: Where it listens.
+                              description: The host and port that it listens on. It is empty for a worker.
                             incarnation:
                               type: string
-                              description: Tells this life of it from every other one.
+                              description: The run id, which changes with every restart.
                             since:
                               type: integer
                               format: int64
-                              description: When it entered the state, in ms since the epoch.
+                              description: When it entered this state, in ms since the epoch.
                             failures:
                               type: integer
                               format: int64
-                              description: Deaths in a row without a stable life.
+                              description: How often it has crashed in a row.
                             failed:
                               type: boolean
-                              description: Whether it failed by itself.
+                              description: Whether the desired revision has failed in this instance.
                             share:
                               type: number
-                              description: The share of the users that it owns, 0 to 1.
+                              description: The share of the users that it owns, from 0 to 1.
                             warm:
                               type: number
-                              description: The part of its full share that it has, 0 to 1, while it warms up.
+                              description: "While it warms up: the fraction of its full share that it has."
                             sessions:
                               type: integer
                               format: int64
-                              description: Sessions that it has, up to a fifth more or less.
+                              description: How many sessions it has. On a cluster this may be off by a fifth.
                             pinned:
                               type: integer
                               format: int64
-                              description: Users that stay with it while it leaves.
+                              description: "While it drains: how many users it still has."
                             leaveBy:
                               type: integer
                               format: int64
-                              description: Until when they may, in ms since the epoch.
+                              description: When its drain times out, in ms since the epoch.
                             problem:
                               type: string
                               description: What is wrong.
                             node:
                               type: string
-                              description: The node that it is on.
+                              description: The node that it runs on.
                         x-kubernetes-list-type: atomic
                   x-kubernetes-list-type: atomic
                 database:
                   type: object
-                  description: How this part is.
+                  description: The database, as the services see it.
                   properties:
                     topology:
                       type: string
-                      description: single, external or none.
+                      description: single, replication, galera, external or none.
                     state:
                       type: string
-                      description: How it is.
+                      description: Its current state, such as starting, ready or failed.
                     address:
                       type: string
-                      description: Where it is.
+                      description: The host and port that it listens on.
                     pid:
                       type: integer
                       format: int64
-                      description: Its process, on a machine.
+                      description: The process id, on a machine.
+                    problem:
+                      type: string
+                      description: What is wrong.
                     members:
                       type: array
                       items:
                         type: object
-                        description: One server.
+                        description: One database server.
                         properties:
                           id:
                             type: string
-                            description: Its name.
+                            description: The name of the server.
                           role:
                             type: string
                             description: primary or replica.
                           state:
                             type: string
-                            description: How it is.
+                            description: Its current state, such as starting, ready or failed.
                           address:
                             type: string
-                            description: Where it is.
+                            description: The host and port that it listens on.
                           pid:
                             type: integer
                             format: int64
-                            description: Its process, on a machine.
+                            description: The process id, on a machine.
                           problem:
                             type: string
                             description: What is wrong.
                           gtid:
                             type: string
-                            description: Up to where it has the writes.
+                            description: Its replication position.
                           behind:
                             type: integer
                             format: int64
-                            description: By how many seconds a replica is behind.
+                            description: A replica's lag in seconds.
                           warnings:
                             type: array
                             items:
                               type: string
-                              description: What works for now and needs attention.
+                              description: Something that works for now but needs attention.
                             x-kubernetes-list-type: atomic
                       x-kubernetes-list-type: atomic
-                    problem:
-                      type: string
-                      description: What is wrong.
                 migrations:
                   type: object
-                  description: How this part is.
+                  description: The schema migrations.
                   properties:
                     state:
                       type: string
-                      description: How far they are.
+                      description: none, unknown, running, retry, held or applied.
                     applied:
                       type: integer
                       format: int64
@@ -1010,9 +1010,12 @@ spec:
                       type: integer
                       format: int64
                       description: How many files are not applied yet.
+                    problem:
+                      type: string
+                      description: What is wrong.
                     contract:
                       type: object
-                      description: What waits until no instance of an older version is left; of the release in force.
+                      description: The active release's contract migrations, which wait until no older instance is left.
                       properties:
                         state:
                           type: string
@@ -1021,42 +1024,39 @@ spec:
                           type: array
                           items:
                             type: string
-                            description: The name of a file.
+                            description: The name of a migration file.
                           x-kubernetes-list-type: atomic
                         reason:
                           type: string
-                          description: For what it waits, what went wrong, or what it means.
-                    problem:
-                      type: string
-                      description: What is wrong.
+                          description: What it waits for, or what went wrong and how to fix it.
                 ledger:
                   type: object
-                  description: How this part is.
+                  description: The ledger, if the application has one.
                   properties:
                     state:
                       type: string
-                      description: How it is.
+                      description: Its current state, such as starting, ready or failed.
                     address:
                       type: string
-                      description: Where it listens.
+                      description: The host and port that it listens on.
                     pid:
                       type: integer
                       format: int64
-                      description: Its process, on a machine.
+                      description: The process id, on a machine.
                     problem:
                       type: string
                       description: What is wrong.
                 router:
                   type: object
-                  description: How this part is.
+                  description: The router.
                   properties:
                     state:
                       type: string
-                      description: How it is.
+                      description: Its current state, such as starting, ready or failed.
                     pid:
                       type: integer
                       format: int64
-                      description: Its process, on a machine.
+                      description: The process id, on a machine.
                     problem:
                       type: string
                       description: What is wrong.
@@ -1064,14 +1064,14 @@ spec:
                   type: array
                   items:
                     type: object
-                    description: One part that waits.
+                    description: Something that is not ready yet.
                     properties:
                       part:
                         type: string
-                        description: The part.
+                        description: A component, a service or an instance.
                       reason:
                         type: string
-                        description: For what.
+                        description: What it waits for.
                   x-kubernetes-list-type: atomic
                 redundancy:
                   type: array

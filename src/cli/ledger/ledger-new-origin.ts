@@ -3,20 +3,21 @@
  * gives up.
  */
 import { OperationError, UserError } from '../../base/errors.ts';
+import type { LedgerAccess } from '../../client/app-client.ts';
+import { connectLedger } from '../../client/connect.ts';
 import type { CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { parseCheckpoint } from '../../ledger/checkpoint.ts';
 import type { Ledger } from '../../ledger/client/ledger.ts';
 import { lostReceipts, REPAIR, whatChanged, type Divergence } from '../../ledger/divergence.ts';
-import { checkpointsOf, ledgerOf } from './ledger-place.ts';
+import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
 import { asUserError } from './ledger.ts';
-import { print, printJson } from '../output.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface NewOriginOptions extends CommonOptions {
   readonly yes?: boolean;
 }
 
-interface Ending {
+interface EndedLog {
   readonly log: string;
   /** The last checkpoint under the old origin. */
   readonly checkpoint: string;
@@ -27,16 +28,17 @@ interface Ending {
 export async function ledgerNewOrigin(
   named: readonly string[],
   options: NewOriginOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  const store = await checkpointsOf(options, context);
+  const access = await connectLedger(targetOf(options, context));
+  const store = await access.checkpoints();
   if (store === undefined)
     throw new UserError(
       'this needs the kept checkpoints, which LEDGER_URL does not lead to: add --app or --context',
     );
-  const ledger = await runningLedger(named, options, context);
+  const ledger = await runningLedger(named, access);
   const check = async (): Promise<Divergence[]> => (await ledger?.check().catch(asUserError)) ?? [];
-  const endings = await endingsOf(named, await check(), store);
+  const endings = await logsToEnd(named, await check(), store);
   const say = (text: string): void => print(context, text, options.json === true ? 'stderr' : 'stdout');
   for (const ending of endings) say(describe(ending));
   if (options.yes !== true)
@@ -54,25 +56,21 @@ export async function ledgerNewOrigin(
 }
 
 /** After a snapshot was restored, logs are named before `up`, which would already append under their old origins. */
-async function runningLedger(
-  named: readonly string[],
-  options: CommonOptions,
-  context: VerbContext,
-): Promise<Ledger | undefined> {
-  return ledgerOf(options, context).catch((error: unknown) => {
+async function runningLedger(named: readonly string[], access: LedgerAccess): Promise<Ledger | undefined> {
+  return access.connect().catch((error: unknown) => {
     if (named.length > 0 && error instanceof UserError) return undefined;
     throw error;
   });
 }
 
-async function removeCheckpoints(endings: readonly Ending[], store: CheckpointStore): Promise<void> {
+async function removeCheckpoints(endings: readonly EndedLog[], store: CheckpointStore): Promise<void> {
   const removals = endings.map(({ log, checkpoint }) => ({ log, before: checkpoint, after: undefined }));
   if (!(await store.replace(removals)))
     throw new OperationError('a log has grown meanwhile, and nothing was changed; run the command again');
 }
 
 /** A folder has no lock, so the ledger may have saved a checkpoint just as it was removed. */
-async function requireNewOrigins(endings: readonly Ending[], store: CheckpointStore): Promise<void> {
+async function requireNewOrigins(endings: readonly EndedLog[], store: CheckpointStore): Promise<void> {
   const notes = await store.load();
   const kept = endings.find(({ log, checkpoint }) =>
     notes.get(log)?.startsWith(`${parseCheckpoint(checkpoint).origin}\n`),
@@ -83,11 +81,11 @@ async function requireNewOrigins(endings: readonly Ending[], store: CheckpointSt
     );
 }
 
-async function endingsOf(
+async function logsToEnd(
   named: readonly string[],
   diverged: readonly Divergence[],
   store: CheckpointStore,
-): Promise<Ending[]> {
+): Promise<EndedLog[]> {
   const logs = named.length > 0 ? [...new Set(named)] : diverged.map(({ log }) => log);
   if (logs.length === 0)
     throw new UserError('every log continues its checkpoint. To give one a new origin all the same, name it');
@@ -101,7 +99,7 @@ async function endingsOf(
   });
 }
 
-function describe({ log, checkpoint, divergence }: Ending): string {
+function describe({ log, checkpoint, divergence }: EndedLog): string {
   const loss =
     divergence === undefined
       ? `the log ${log} continues its checkpoint, and no receipt is known to be lost`

@@ -1,9 +1,11 @@
 /** `ledger verify` checks a whole log by its entries, its checkpoints and the public key. */
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { messageOf, UserError } from '../../base/errors.ts';
+import { EXIT_FAILED, messageOf, UserError } from '../../base/errors.ts';
 import { fileText } from '../../base/file-text.ts';
 import { counted } from '../../base/format.ts';
+import type { LedgerAccess } from '../../client/app-client.ts';
+import { connectLedger } from '../../client/connect.ts';
 import {
   openCheckpoint,
   parseCheckpoint,
@@ -16,10 +18,9 @@ import type { Ledger } from '../../ledger/client/ledger.ts';
 import { readExport } from '../../ledger/exported-log.ts';
 import { LogCheck } from '../../ledger/log-check.ts';
 import { isOriginOf } from '../../ledger/origin.ts';
+import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
 import { asUserError } from './ledger.ts';
-import { checkpointsOf, ledgerOf, seedOf } from './ledger-place.ts';
-import { EXIT_FAILED, print, printJson } from '../output.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface LedgerVerifyOptions extends CommonOptions {
   readonly publicKey?: string;
@@ -30,16 +31,24 @@ export interface LedgerVerifyOptions extends CommonOptions {
 interface Call {
   readonly log: string;
   readonly options: LedgerVerifyOptions;
-  readonly context: VerbContext;
+  readonly context: CommandContext;
+  /** Connects on first use, because an exported log can be verified without an application. */
+  readonly access: () => Promise<LedgerAccess>;
 }
 
 /** @returns 0 when the log is complete and unchanged, 1 when it is not */
 export async function ledgerVerify(
   log: string,
   options: LedgerVerifyOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  const call = { log, options, context };
+  let access: Promise<LedgerAccess> | undefined;
+  const call = {
+    log,
+    options,
+    context,
+    access: () => (access ??= connectLedger(targetOf(options, context))),
+  };
   const given = await Promise.all((options.checkpoint ?? []).map(textOf));
   const { entries } = options;
   const check = await (entries === undefined ? checkLedger(given, call) : checkFile(entries, given, call));
@@ -60,7 +69,7 @@ async function checkFile(file: string, notes: readonly string[], call: Call): Pr
 }
 
 async function checkLedger(given: readonly string[], call: Call): Promise<LogCheck> {
-  const ledger = await ledgerOf(call.options, call.context);
+  const ledger = await (await call.access()).connect();
   const notes = [...given, ...(await keptNotes(call))];
   let refusal: string | undefined;
   try {
@@ -78,9 +87,9 @@ async function checkLedger(given: readonly string[], call: Call): Promise<LogChe
 }
 
 /** The checkpoint that is kept outside the database is read directly, so that the ledger can't withhold it. */
-async function keptNotes({ log, options, context }: Call): Promise<string[]> {
+async function keptNotes({ log, access, context }: Call): Promise<string[]> {
   try {
-    const note = (await (await checkpointsOf(options, context))?.load())?.get(log);
+    const note = (await (await (await access()).checkpoints())?.load())?.get(log);
     return note === undefined ? [] : [note];
   } catch (error) {
     print(context, `warning: the kept checkpoint is not compared: ${messageOf(error)}`, 'stderr');
@@ -132,13 +141,13 @@ async function opened(notes: readonly string[], call: Call): Promise<Checkpoint[
   });
 }
 
-async function publicKeys({ options, context }: Call): Promise<(origin: string) => string> {
+async function publicKeys({ options, access }: Call): Promise<(origin: string) => string> {
   const { publicKey } = options;
   if (publicKey !== undefined) {
     const key = publicKey.includes('+') ? publicKey : await textOf(publicKey);
     return () => key;
   }
-  const seed = await seedOf(options, context);
+  const seed = await (await access()).seed();
   if (seed !== undefined) return (origin) => verifierKey(origin, signingKey(seed));
   throw new UserError(
     'which key has signed the log? Name it with --public-key; `holdfast ledger key` prints it',

@@ -2,14 +2,14 @@
 import { isUtf8 } from 'node:buffer';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { printable } from '../../base/format.ts';
+import { connectLedger } from '../../client/connect.ts';
 import { parseCheckpoint } from '../../ledger/checkpoint.ts';
-import type { Ledger } from '../../ledger/client/ledger.ts';
 import { LedgerConflictError, LedgerRefusedError } from '../../ledger/client/ledger-error.ts';
+import type { Ledger } from '../../ledger/client/ledger.ts';
 import type { Entry } from '../../ledger/entry.ts';
 import { MOST_PAYLOAD_BYTES } from '../../ledger/limits.ts';
-import { ledgerOf } from './ledger-place.ts';
-import { print, printJson } from '../output.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
+import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
 
 export interface LedgerAppendOptions extends CommonOptions {
   readonly key: string;
@@ -31,12 +31,12 @@ const LAST = 10;
 export async function ledgerAppend(
   log: string,
   { key, ...options }: LedgerAppendOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
   // Node has already replaced the bytes of an argument that are not UTF-8, so two such keys could become the same.
   if (key.includes('\uFFFD'))
     throw new UserError('--key is not UTF-8, or holds U+FFFD; convert it, for example with iconv');
-  const ledger = await ledgerOf(options, context);
+  const ledger = await openLedger(options, context);
   const payload = await payloadOf(process.stdin);
   printJson(context, await ledger.append(log, { key, payload }).catch(asUserError));
   return 0;
@@ -61,9 +61,9 @@ export async function payloadOf(input: AsyncIterable<Buffer>): Promise<string> {
 export async function ledgerTail(
   log: string,
   options: LedgerTailOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  const ledger = await ledgerOf(options, context);
+  const ledger = await openLedger(options, context);
   const show = (entry: Entry): void => {
     if (options.json === true) printJson(context, entry);
     else
@@ -102,9 +102,9 @@ export async function ledgerProve(
   log: string,
   seq: string,
   { size, ...options }: LedgerProveOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  const ledger = await ledgerOf(options, context);
+  const ledger = await openLedger(options, context);
   printJson(context, await ledger.prove(log, numberOf(seq), size).catch(asUserError));
   return 0;
 }
@@ -112,9 +112,9 @@ export async function ledgerProve(
 export async function ledgerCheckpoint(
   log: string,
   { size, ...options }: LedgerProveOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  const ledger = await ledgerOf(options, context);
+  const ledger = await openLedger(options, context);
   const checkpoint = await ledger.checkpoint(log, size).catch(asUserError);
   const { origin, size: signed, root } = parseCheckpoint(checkpoint);
   if (options.json === true)
@@ -123,8 +123,12 @@ export async function ledgerCheckpoint(
   return 0;
 }
 
-export async function ledgerKey(log: string, options: CommonOptions, context: VerbContext): Promise<number> {
-  const ledger = await ledgerOf(options, context);
+export async function ledgerKey(
+  log: string,
+  options: CommonOptions,
+  context: CommandContext,
+): Promise<number> {
+  const ledger = await openLedger(options, context);
   const { publicKey } = await ledger.state(log).catch(asUserError);
   // For a log without a key, requesting a checkpoint makes the ledger say why it does not sign.
   if (!publicKey) await ledger.checkpoint(log).catch(asUserError);
@@ -137,9 +141,9 @@ export async function ledgerErase(
   log: string,
   seq: string,
   options: CommonOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
-  const ledger = await ledgerOf(options, context);
+  const ledger = await openLedger(options, context);
   const entry = await ledger.erase(log, numberOf(seq)).catch(asUserError);
   if (options.json === true) printJson(context, entry);
   else
@@ -160,4 +164,8 @@ export function asUserError(error: unknown): never {
   if (error instanceof LedgerRefusedError && error.cause === 409) throw new OperationError(error.message);
   const isTheirs = error instanceof LedgerRefusedError || error instanceof LedgerConflictError;
   throw isTheirs ? new UserError(error.message, { cause: error }) : error;
+}
+
+async function openLedger(options: CommonOptions, context: CommandContext): Promise<Ledger> {
+  return (await connectLedger(targetOf(options, context))).connect();
 }

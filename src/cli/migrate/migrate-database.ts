@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { OperationError, UserError } from '../../base/errors.ts';
 import { separateUrls } from '../../database/connection-url.ts';
 import { needsPerson } from '../../migration/migration-failure.ts';
-import type { ShadowSettings } from '../../migration/shadow/performed-rehearsal.ts';
 import type { MigrationSet } from '../../migration/migration-set.ts';
+import type { ShadowSettings } from '../../migration/shadow/performed-rehearsal.ts';
 import { readMigrations } from '../../migration/source.ts';
-import { print } from '../output.ts';
-import type { VerbContext } from '../verb.ts';
+import type { CommandContext } from '../command.ts';
+import { print } from '../display/output.ts';
 
 /** Kubernetes keeps the last 2,048 bytes of a container's output as its termination message. */
 const mostBytes = 1_900;
@@ -17,7 +17,7 @@ const mostBytes = 1_900;
  * Returns DATABASE_URL.
  * @throws UserError when it is not set
  */
-export function databaseUrl({ env }: VerbContext): string {
+export function databaseUrl({ env }: CommandContext): string {
   const url = env['DATABASE_URL'] ?? '';
   if (url === '') throw new UserError('with a folder the database is named by the variable DATABASE_URL');
   return url;
@@ -27,7 +27,7 @@ export function databaseUrl({ env }: VerbContext): string {
  * Returns the space-separated URLs in REPLICA_URLS: the replicas whose lag throttles a backfill.
  * @throws UserError
  */
-export function replicaUrls({ env }: Pick<VerbContext, 'env'>): string[] {
+export function replicaUrls({ env }: Pick<CommandContext, 'env'>): string[] {
   return separateUrls(env['REPLICA_URLS'] ?? '');
 }
 
@@ -35,14 +35,14 @@ export function replicaUrls({ env }: Pick<VerbContext, 'env'>): string[] {
  * Reads the migrations in a folder, and prints any notes about them to stderr.
  * @throws UserError
  */
-export async function readSet(folder: string, context: VerbContext): Promise<MigrationSet> {
+export async function readSet(folder: string, context: CommandContext): Promise<MigrationSet> {
   const set = await readMigrations(folder);
   for (const note of set.notes) print(context, note, 'stderr');
   return set;
 }
 
 /** Says where shadow databases are created, and where their results are cached (under XDG_CACHE_HOME or ~/.cache). */
-export function shadowSettings({ env }: VerbContext): ShadowSettings {
+export function shadowSettings({ env }: CommandContext): ShadowSettings {
   const home = env['HOME'] ?? '';
   const caches = env['XDG_CACHE_HOME'] ?? (home === '' ? '' : join(home, '.cache'));
   return {
@@ -53,7 +53,7 @@ export function shadowSettings({ env }: VerbContext): ShadowSettings {
 }
 
 /** Runs `work` so that the exit code tells a Job whether to retry, and the message fits into a termination message. */
-export async function endingClearly(context: VerbContext, work: () => Promise<number>): Promise<number> {
+export async function endingClearly(context: CommandContext, work: () => Promise<number>): Promise<number> {
   try {
     return await work();
   } catch (error) {

@@ -1,16 +1,16 @@
 /** `holdfast migrate lint` shows what the pending migrations would do to the running version. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorCode, UserError } from '../../base/errors.ts';
-import { describeReport, githubAnnotations, problemAnnotations } from '../../migration/lint/lint-report.ts';
+import { errorCode, EXIT_FAILED, UserError } from '../../base/errors.ts';
+import { readIfThere } from '../../base/files.ts';
 import { lintMigrations, type LintOptions, type LintReport } from '../../migration/lint/lint-migrations.ts';
+import { describeReport, githubAnnotations, problemAnnotations } from '../../migration/lint/lint-report.ts';
 import { parseRecording, recordingName, type Recording } from '../../migration/lint/recording.ts';
 import { WrongMigrations } from '../../migration/migration-failure.ts';
 import { readMigrations } from '../../migration/source.ts';
-import { readIfThere } from '../../base/files.ts';
+import type { CommandContext } from '../command.ts';
+import { EXIT_UNTRIED, print, printJson } from '../display/output.ts';
 import { shadowSettings } from './migrate-database.ts';
-import { EXIT_FAILED, EXIT_UNTRIED, print, printJson } from '../output.ts';
-import type { VerbContext } from '../verb.ts';
 import { namedTopology, topologyOfFolder, type TopologyOptions } from './topology-option.ts';
 
 export interface MigrateLintOptions extends TopologyOptions {
@@ -30,7 +30,7 @@ export interface MigrateLintOptions extends TopologyOptions {
 export async function migrateLint(
   folder: string,
   options: MigrateLintOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
   try {
     const report = await lint(folder, options, context);
@@ -44,7 +44,11 @@ export async function migrateLint(
   }
 }
 
-async function lint(folder: string, options: MigrateLintOptions, context: VerbContext): Promise<LintReport> {
+async function lint(
+  folder: string,
+  options: MigrateLintOptions,
+  context: CommandContext,
+): Promise<LintReport> {
   const recording = await recordingFor(folder, options, context);
   return lintMigrations({
     set: await readMigrations(folder),
@@ -57,7 +61,7 @@ async function lint(folder: string, options: MigrateLintOptions, context: VerbCo
 }
 
 /** Returns the source that says which files are applied: the database, or `--from`. */
-function beginning({ from }: MigrateLintOptions, { env }: VerbContext): Pick<LintOptions, 'url' | 'from'> {
+function beginning({ from }: MigrateLintOptions, { env }: CommandContext): Pick<LintOptions, 'url' | 'from'> {
   const url = env['DATABASE_URL'] ?? '';
   if (url === '') return from === undefined ? {} : { from };
   if (from === undefined) return { url };
@@ -67,7 +71,7 @@ function beginning({ from }: MigrateLintOptions, { env }: VerbContext): Pick<Lin
 function show(
   report: LintReport,
   folder: string,
-  { options, context }: { readonly options: MigrateLintOptions; readonly context: VerbContext },
+  { options, context }: { readonly options: MigrateLintOptions; readonly context: CommandContext },
 ): void {
   const { json = false, github = false } = options;
   if (json) printJson(context, report);
@@ -78,7 +82,7 @@ function show(
 function annotate(
   lines: readonly string[],
   { json = false }: MigrateLintOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): void {
   for (const line of lines) print(context, line, json ? 'stderr' : 'stdout');
 }
@@ -87,7 +91,7 @@ function annotate(
 async function recordingFor(
   folder: string,
   { recording: path, from }: MigrateLintOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<Recording | undefined> {
   if (path !== undefined) return readRecording(path);
   const usual = join(folder, recordingName);

@@ -1,5 +1,6 @@
 /** `holdfast migrate record` records the statements that the running version sends, for `migrate lint`. */
 import { join } from 'node:path';
+import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { serviceOf } from '../../database/accounts.ts';
 import {
   mergedRecordings,
@@ -14,11 +15,10 @@ import {
   type RecordProgress,
   type StatementRecord,
 } from '../../migration/record/record-statements.ts';
-import { readIfThere, writeFileSafely } from '../../base/files.ts';
-import { recordPlace } from '../application-database.ts';
+import type { CommandContext, CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
 import { durationOf } from '../duration-option.ts';
-import { print, printJson } from '../output.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
+import { databaseToRecord } from './application-database.ts';
 
 export interface MigrateRecordOptions extends CommonOptions {
   /** How long to record, such as `5m`. */
@@ -38,10 +38,10 @@ const nothing: Recording = { statements: [], rows: [] };
 export async function migrateRecord(
   folder: string | undefined,
   options: MigrateRecordOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
   const durationMs = durationOf('--for', options.for);
-  const place = await recordPlace(folder, options, context);
+  const place = await databaseToRecord(folder, options, context);
   const file = options.recording ?? join(place.folder, recordingName);
   // The file is read first, so that an unreadable one is reported before anything is recorded.
   const before = options.anew === true ? nothing : await recordingIn(file);

@@ -3,9 +3,9 @@ import { UserError } from '../../base/errors.ts';
 import { ownName } from '../../migration/lease.ts';
 import { describeProgress } from '../../migration/progress.ts';
 import { repairMigration } from '../../migration/repair.ts';
+import type { CommandContext, CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
 import { databaseUrl } from './migrate-database.ts';
-import { print, printJson } from '../output.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface MigrateRepairOptions extends CommonOptions {
   /** A statement such as V2:3, the third statement of version 2. */
@@ -15,7 +15,7 @@ export interface MigrateRepairOptions extends CommonOptions {
 }
 
 /** Writes the decision into the journal of the database in DATABASE_URL. @returns 0 */
-export async function migrateRepair(options: MigrateRepairOptions, context: VerbContext): Promise<number> {
+export async function migrateRepair(options: MigrateRepairOptions, context: CommandContext): Promise<number> {
   const { applied, notApplied, reason = '' } = options;
   if ((applied === undefined) === (notApplied === undefined))
     throw new UserError('say one of --applied V2:3 and --not-applied V2:3');

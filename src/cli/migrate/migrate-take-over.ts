@@ -7,9 +7,9 @@ import {
   takeOverDatabase,
   type TakenOver,
 } from '../../migration/take-over/count-as-applied.ts';
+import type { CommandContext, CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
 import { databaseUrl, endingClearly, readSet, shadowSettings } from './migrate-database.ts';
-import { print, printJson } from '../output.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface MigrateTakeOverOptions extends CommonOptions {
   readonly folder?: string;
@@ -30,7 +30,7 @@ export interface MigrateBaselineOptions extends CommonOptions {
 export async function migrateTakeOver(
   folder: string,
   { table, json }: MigrateTakeOverOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
   return endingClearly(context, async () => {
     const base = await request(folder, context);
@@ -51,7 +51,7 @@ export async function migrateBaseline(
     despiteDifferences = false,
     json,
   }: MigrateBaselineOptions & { readonly version: string },
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
   return endingClearly(context, async () => {
     const base = await request(folder, context);
@@ -61,7 +61,7 @@ export async function migrateBaseline(
 
 async function request(
   folder: string,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<Omit<Parameters<typeof takeOverDatabase>[0], 'table'>> {
   return {
     url: databaseUrl(context),
@@ -75,7 +75,7 @@ async function request(
   };
 }
 
-function told(taken: TakenOver, json: boolean | undefined, context: VerbContext): number {
+function told(taken: TakenOver, json: boolean | undefined, context: CommandContext): number {
   if (json === true) {
     printJson(context, taken);
     return 0;

@@ -4,25 +4,26 @@
  * application is loaded on demand, because an init container starts before every instance.
  */
 import { writeFile } from 'node:fs/promises';
-import { UserError } from '../../base/errors.ts';
-import { parseDuration } from '../../base/units.ts';
-import type { Status } from '../../controller/status.ts';
+import { EXIT_FAILED, UserError } from '../../base/errors.ts';
 import { counted } from '../../base/format.ts';
+import { parseDuration } from '../../base/units.ts';
+import { connect } from '../../client/connect.ts';
 import { waitForDatabase, type ReportWait } from '../../database/wait.ts';
 import { describeBackfill } from '../../migration/backfill/chunk-progress.ts';
+import { reportText } from '../../migration/job-report.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
 import type { FileStatus } from '../../migration/plan.ts';
-import { reportText } from '../../migration/job-report.ts';
 import type { ReleasePhase } from '../../migration/release-phase.ts';
 import { runMigrations, type MigrationReport } from '../../migration/run.ts';
 import { readMigrations } from '../../migration/source.ts';
 import { waitForMigrations } from '../../migration/wait.ts';
+import type { Status } from '../../platform/status.ts';
 import type { ChangeOptions } from '../change.ts';
+import { targetOf, type CommandContext, type CommonOptions } from '../command.ts';
+import { print, printJson } from '../display/output.ts';
+import { painter, paintState } from '../display/render-status.ts';
 import { databaseUrl, endingClearly, readSet, replicaUrls, shadowSettings } from './migrate-database.ts';
 import { MigrationLines } from './migration-lines.ts';
-import { EXIT_FAILED, print, printJson } from '../output.ts';
-import { paintState, painter } from '../render-status.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
 
 export interface MigrateRunOptions extends CommonOptions {
   /** The migrations. Without it, the running application applies its own. */
@@ -57,23 +58,24 @@ const databaseWait = '60s';
  * including a failed statement, and `OperationError` for what a retry may fix.
  * @returns 0 when everything is applied
  */
-export async function migrateRun(options: MigrateRunOptions, context: VerbContext): Promise<number> {
+export async function migrateRun(options: MigrateRunOptions, context: CommandContext): Promise<number> {
   const { folder, wait } = options;
   if (folder !== undefined) return runFolder({ ...options, folder }, context);
   await requireApplication(options, context);
   if (typeof wait === 'string') throw new UserError('--wait with a time needs --folder');
   if (options.phase !== undefined)
-    throw new UserError('--phase needs --folder: a release sees to its phases');
+    throw new UserError('--phase needs --folder: a release runs its phases by itself');
   const { change } = await import('../change.ts');
   const asked: ChangeOptions = { ...options, wait: wait !== false };
-  return change(asked, context, { ask: (control) => control.migrate() });
+  const client = await connect(targetOf(options, context));
+  return change(asked, context, { client, send: () => client.migrate() });
 }
 
 /** Waits until the database in DATABASE_URL has every migration of the folder. @returns 0 */
 export async function migrateWait(
   folder: string,
   options: MigrateWaitOptions,
-  context: VerbContext,
+  context: CommandContext,
 ): Promise<number> {
   const url = databaseUrl(context);
   const timeoutMs = milliseconds('--timeout', options.timeout);
@@ -93,14 +95,14 @@ export async function migrateWait(
 }
 
 /** @returns 0 when every migration is applied, 1 otherwise */
-export async function migrateStatus(options: MigrateStatusOptions, context: VerbContext): Promise<number> {
+export async function migrateStatus(options: MigrateStatusOptions, context: CommandContext): Promise<number> {
   if (options.folder !== undefined) return statusOfFolder(options.folder, options, context);
   await requireApplication(options, context);
   return statusOfApplication(options, context);
 }
 
 /** A user who has set DATABASE_URL but named no folder is asked for the folder, rather than for a holdfast.yaml. */
-async function requireApplication(options: CommonOptions, { cwd, env }: VerbContext): Promise<void> {
+async function requireApplication(options: CommonOptions, { cwd, env }: CommandContext): Promise<void> {
   if (options.app !== undefined || options.context !== undefined || !env['DATABASE_URL']) return;
   const { locateApp } = await import('../../app/load.ts');
   await locateApp(undefined, cwd).catch((cause: unknown) => {
@@ -112,12 +114,12 @@ async function requireApplication(options: CommonOptions, { cwd, env }: VerbCont
 }
 
 async function runFolder(
-  { folder, wait, json, phase: wish, report: reportFile }: MigrateRunOptions & { folder: string },
-  context: VerbContext,
+  { folder, wait, json, phase: given, report: reportFile }: MigrateRunOptions & { folder: string },
+  context: CommandContext,
 ): Promise<number> {
   const url = databaseUrl(context);
   const replicas = replicaUrls(context);
-  const phase = phaseOf(wish);
+  const phase = phaseOf(given);
   const timeoutMs =
     wait === false ? 0 : milliseconds('--wait', typeof wait === 'string' ? wait : databaseWait);
   const { interrupted: signal } = context;
@@ -147,9 +149,9 @@ async function runFolder(
   });
 }
 
-function phaseOf(wish: string | undefined): ReleasePhase | undefined {
-  if (wish === undefined || wish === 'expand' || wish === 'contract') return wish;
-  throw new UserError(`--phase is expand or contract, not "${wish}"`);
+function phaseOf(given: string | undefined): ReleasePhase | undefined {
+  if (given === undefined || given === 'expand' || given === 'contract') return given;
+  throw new UserError(`--phase is expand or contract, not "${given}"`);
 }
 
 function describeReport({ applied, before, later }: MigrationReport): string {
@@ -158,7 +160,11 @@ function describeReport({ applied, before, later }: MigrationReport): string {
   return `${done}; ${later.join(', ')} waits until no instance of an older version is left`;
 }
 
-async function statusOfFolder(folder: string, options: CommonOptions, context: VerbContext): Promise<number> {
+async function statusOfFolder(
+  folder: string,
+  options: CommonOptions,
+  context: CommandContext,
+): Promise<number> {
   const set = await readSet(folder, context);
   const status = await migrationStatus({ url: databaseUrl(context), set, signal: context.interrupted });
   if (options.json === true) printJson(context, status);
@@ -182,10 +188,8 @@ function describeFile({ file, version, name, phase, problem, state, backfill }: 
   return `${file ?? `V${version}__${name}.sql`}${mark}: ${problem ?? state}${far}`;
 }
 
-async function statusOfApplication(options: CommonOptions, context: VerbContext): Promise<number> {
-  const { controlOf, requireRunning } = await import('../verb-context.ts');
-  const client = await controlOf(options, context);
-  const status = await client.status().catch(requireRunning(options, context));
+async function statusOfApplication(options: CommonOptions, context: CommandContext): Promise<number> {
+  const status = await (await connect(targetOf(options, context))).status();
   const migrations = status?.migrations ?? { state: 'unknown', applied: 0, pending: 0 };
   if (options.json === true) printJson(context, migrations);
   else {
@@ -211,7 +215,7 @@ function milliseconds(option: string, text: string): number {
   return value;
 }
 
-function reportWait(context: VerbContext): ReportWait {
+function reportWait(context: CommandContext): ReportWait {
   return (missing, waitedMs) => {
     print(context, `waiting for ${Math.round(waitedMs / 1000)} s: ${missing}`, 'stderr');
   };

@@ -1,9 +1,9 @@
 /** Finds the topology for which a `migrate` command checks tables. */
 import { resolve } from 'node:path';
-import { UserError } from '../../base/errors.ts';
 import { loadApp } from '../../app/load.ts';
 import { hasSeveralServers, type SeveralServers } from '../../app/several-servers.ts';
-import type { CommonOptions, VerbContext } from '../verb.ts';
+import { UserError } from '../../base/errors.ts';
+import type { CommandContext, CommonOptions } from '../command.ts';
 
 export interface TopologyOptions extends CommonOptions {
   /** `replication` or `galera`. */
@@ -23,7 +23,7 @@ export function namedTopology({ topology }: TopologyOptions): SeveralServers | u
 export async function topologyOfFolder(
   migrations: string,
   options: CommonOptions,
-  { cwd }: VerbContext,
+  { cwd }: CommandContext,
 ): Promise<SeveralServers | undefined> {
   const loaded = await loadApp(options.app, cwd).catch(() => undefined);
   if (loaded?.app.migrations === undefined || !hasSeveralServers(loaded.app.database)) return undefined;

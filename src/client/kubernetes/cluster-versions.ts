@@ -1,12 +1,14 @@
 /** Reads the versions of the controller and the charts on a cluster, as far as the user's permissions allow. */
 import { defined } from '../../base/defined.ts';
-import { valueAt } from '../../base/raw-value.ts';
 import { version } from '../../base/own-build.ts';
-import { UNREPORTED, type ClusterVersions } from '../../platform/version-mismatch.ts';
+import { valueAt } from '../../base/raw-value.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { isForbidden, isNotFound } from '../../kube/kube-error.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
+import { clusterMismatch, UNREPORTED, type ClusterVersions } from '../../platform/version-mismatch.ts';
+import type { Target } from '../app-client.ts';
 import type { AppRef } from './app-access.ts';
+import type { ClusterApp } from './connection.ts';
 
 const CONTROLLER = {
   labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller',
@@ -65,4 +67,10 @@ function chartOf(name: string, object: KubeObject | undefined): string | undefin
 
 function named(tag: string | undefined): string | undefined {
   return tag === '0.1.0' ? UNREPORTED : tag;
+}
+
+/** Warns when the controller or the charts are of another version than this program. */
+export async function warnOfOtherVersions({ client, ref }: ClusterApp, { notify }: Target): Promise<void> {
+  const mismatch = clusterMismatch(await readVersions(client, ref));
+  if (mismatch !== undefined) notify(`warning: ${mismatch.found}; ${mismatch.remedy}`);
 }

@@ -7,7 +7,7 @@ import type { ClusterStep } from '../../platform/step.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 import { planObjects } from './objects.ts';
 import { planOwners } from './owners.ts';
-import { PACES, planSessions, unsettledSessions } from './sessions.ts';
+import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 
 export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
   const { wanted, inForce = wanted } = input.desired;
@@ -22,7 +22,7 @@ export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
 }
 
 function ownersOf(service: Service, input: PhaseInput): ClusterStep[] {
-  if (service.stateful?.handoff === true) return planSessions(service, input, PACES.cluster);
+  if (service.stateful?.handoff === true) return planSessions(service, input, HANDOFF_PACES.cluster);
   const own = input.observed.instances.filter((instance) => instance.service === service.name);
   return planOwners(service, own, input);
 }

@@ -3,7 +3,7 @@
  * needed. Nothing waits for it, and the application is ready without it.
  */
 import type { ContractStep } from '../../platform/step.ts';
-import { contractInForce, contractObstacle } from '../contract.ts';
+import { activeContract, contractBlocker } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
 export function planContract(input: PhaseInput): PhasePlan<ContractStep> {
@@ -11,8 +11,8 @@ export function planContract(input: PhaseInput): PhasePlan<ContractStep> {
 }
 
 function contractStep(input: PhaseInput): ContractStep[] {
-  const contract = contractInForce(input);
-  if (contract === undefined || contractObstacle(input) !== undefined) return [];
+  const contract = activeContract(input);
+  if (contract === undefined || contractBlocker(input) !== undefined) return [];
   const { set, state, files, retryAt = 0 } = contract;
   switch (state) {
     case 'none':

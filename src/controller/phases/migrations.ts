@@ -1,6 +1,6 @@
 import { hasSeveralServers } from '../../app/several-servers.ts';
-import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import type { InstanceState } from '../../platform/observation.ts';
+import type { AdmitStep, SharedStep } from '../../platform/step.ts';
 import { hasBegunContract, waitsForContract } from '../contract.ts';
 import type { PhaseInput, PhasePlan } from '../phase.ts';
 
@@ -27,7 +27,7 @@ function isTopologyHeld({ desired, observed }: PhaseInput): boolean {
 
 function applySet(set: string, input: PhaseInput): PhasePlan<AdmitStep | SharedStep> {
   const { migrations, now } = input.observed;
-  const obstacle = obstacleTo(set, input);
+  const obstacle = blockerOf(set, input);
   if (obstacle !== undefined) return wait(obstacle);
   const run: PhasePlan<SharedStep> = {
     steps: [{ kind: 'migrate', set, extent: extentOf(input) }],
@@ -53,7 +53,7 @@ function wait(reason: string): PhasePlan<never> {
 }
 
 /** Returns the reason why the set cannot be run yet. */
-function obstacleTo(set: string, input: PhaseInput): string | undefined {
+function blockerOf(set: string, input: PhaseInput): string | undefined {
   const { migrations, database } = input.observed;
   if (database.state !== 'ready') return 'wait for the database';
   if (migrations.set === set) return undefined;

@@ -10,13 +10,13 @@ import type { OwnerTable } from '../../routing/owner-table.ts';
 import { hasSameAddress, planServers, type WantedServer } from '../../routing/router/router-plan.ts';
 import type { PhaseInput, PhasePlan, Waiting } from '../phase.ts';
 import { planOwners } from './owners.ts';
-import { PACES, planSessions, unsettledSessions } from './sessions.ts';
+import { HANDOFF_PACES, planSessions, unsettledSessions } from './sessions.ts';
 
 export function planRoutes(input: PhaseInput): PhasePlan<MachineStep> {
   const routes = planRouter(input);
   const services = input.desired.inForce?.app.services ?? [];
   const handsOver = services.filter(({ stateful }) => stateful?.handoff === true);
-  const sessions = handsOver.flatMap((service) => planSessions(service, input, PACES.machine));
+  const sessions = handsOver.flatMap((service) => planSessions(service, input, HANDOFF_PACES.machine));
   const unsettled = handsOver.flatMap((service) => unsettledSessions(service, input));
   return { steps: [...routes.steps, ...sessions], waiting: [...routes.waiting, ...unsettled] };
 }

@@ -3,15 +3,15 @@ import { test } from 'node:test';
 import { parseApp } from '../../app/parse.ts';
 import type { InstanceObservation, InstanceState, Observation } from '../../platform/observation.ts';
 import type { SessionStep } from '../../platform/step.ts';
-import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
-import { afterHandOver } from '../../routing/hand-over/after-hand-over.ts';
-import { slotCounts } from '../../routing/owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import type { Member } from '../../protocol/told-table.ts';
+import { afterHandOver } from '../../routing/hand-over/after-hand-over.ts';
+import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
+import { slotCounts } from '../../routing/owner-table.ts';
 import type { PhaseInput } from '../phase.ts';
 import { planRoutes } from './routes.ts';
 import { planServices } from './services.ts';
-import { PACES, planSessions, speaksNoHandOver, type Pace } from './sessions.ts';
+import { HANDOFF_PACES, lacksHandoffProtocol, planSessions, type HandoffPace } from './sessions.ts';
 
 const app = parseApp(
   'name: shop\nservices: { login: { run: x, stateful: { key: { header: x-user }, handoff: true } } }',
@@ -26,7 +26,7 @@ class Place {
   table: CopiedTable | undefined;
   routerEpoch = 0;
   now = 10;
-  pace: Pace = PACES.cluster;
+  pace: HandoffPace = HANDOFF_PACES.cluster;
   isBusy = false;
   isRouterThere = true;
   missing: Member[] = [];
@@ -135,7 +135,7 @@ test('the first table is for those who are ready, and says so to everybody', () 
 
 test('on a machine the first owner waits a second for one that starts with it, so nothing is handed over', () => {
   for (const place of [new Place(), settled()]) {
-    place.pace = PACES.machine;
+    place.pace = HANDOFF_PACES.machine;
     const before = place.table;
     place.set(1, 'ready', 2);
     place.set(2, 'starting', 2);
@@ -152,9 +152,9 @@ test('on a machine the first owner waits a second for one that starts with it, s
 
 test('the first owner does not wait longer, and the second owner of a dead instance does not wait at all', () => {
   const [first, later] = [new Place(), settled()];
-  first.now = PACES.machine.gatherFor;
+  first.now = HANDOFF_PACES.machine.gatherFor;
   for (const place of [first, later]) {
-    place.pace = PACES.machine;
+    place.pace = HANDOFF_PACES.machine;
     place.set(1, 'ready');
     place.set(2, 'starting', 2);
     place.settle();
@@ -168,11 +168,11 @@ test('instances that have never answered the protocol are named, and have failed
   for (const [id, instance] of place.instances)
     place.instances.set(id, { ...instance, session: { isSilent: true } });
   assert.match(planRoutes(place.input()).waiting[0]?.reason ?? '', /do not answer the hand-over protocol/);
-  assert.equal(speaksNoHandOver(login, place.input()), false);
+  assert.equal(lacksHandoffProtocol(login, place.input()), false);
   place.now = login.health.start + 1;
-  assert.equal(speaksNoHandOver(login, place.input()), true);
+  assert.equal(lacksHandoffProtocol(login, place.input()), true);
   place.set(1, 'ready');
-  assert.equal(speaksNoHandOver(login, place.input()), false);
+  assert.equal(lacksHandoffProtocol(login, place.input()), false);
 });
 
 test('an application is not ready between two steps of a hand-over', () => {

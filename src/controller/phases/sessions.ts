@@ -2,33 +2,33 @@
  * Plans the owner table of a service with session handoff. The table is sent to every instance and changes one step at
  * a time. An instance keeps its slots until another one has their sessions, and a dead instance is replaced at once.
  */
-import { defined } from '../../base/defined.ts';
 import type { Service } from '../../app/model.ts';
+import { defined } from '../../base/defined.ts';
 import { isLeaving } from '../../platform/leaving-members.ts';
 import type { HandOverActivity, InstanceObservation } from '../../platform/observation.ts';
 import type { SessionStep } from '../../platform/step.ts';
+import type { Member } from '../../protocol/told-table.ts';
 import { isCopied, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
 import { nextChange } from '../../routing/hand-over/next-change.ts';
-import { STEP_SIZES, type StepSizes } from '../../routing/hand-over/slots-at-a-time.ts';
 import type { Participant, Situation } from '../../routing/hand-over/situation.ts';
+import { STEP_SIZES, type StepSizes } from '../../routing/hand-over/slots-at-a-time.ts';
 import { movedSlots, type OwnerTable } from '../../routing/owner-table.ts';
-import type { Member } from '../../protocol/told-table.ts';
 import type { PhaseInput, Waiting } from '../phase.ts';
 
-export interface Pace {
+export interface HandoffPace {
   readonly stepSizes: StepSizes;
   /** How long the first owner table waits for instances that are still starting, in ms. */
   readonly gatherFor: number;
 }
 
 /** On a cluster an instance gets its whole share in one step, so waiting for it would save little. */
-export const PACES = {
+export const HANDOFF_PACES = {
   machine: { stepSizes: STEP_SIZES.machine, gatherFor: 1_000 },
   cluster: { stepSizes: STEP_SIZES.cluster, gatherFor: 0 },
-} as const satisfies Record<string, Pace>;
+} as const satisfies Record<string, HandoffPace>;
 
 /** Returns the handoff steps that are due for one service. */
-export function planSessions(service: Service, input: PhaseInput, pace: Pace): SessionStep[] {
+export function planSessions(service: Service, input: PhaseInput, pace: HandoffPace): SessionStep[] {
   const { stepSizes, gatherFor } = pace;
   const view = viewOf(service, input);
   if (awaitsOthers(view, input.observed.now, gatherFor)) return tellAll(view);
@@ -62,7 +62,7 @@ const MUTE =
  * Whether the instances have had time to start and have never answered the handoff protocol. Each user would then reach
  * a random instance.
  */
-export function speaksNoHandOver(service: Service, input: Seen): boolean {
+export function lacksHandoffProtocol(service: Service, input: Seen): boolean {
   const ready = service.stateful?.handoff === true ? readyWithoutOwners(viewOf(service, input)) : [];
   const isLate = ({ startedAt }: InstanceObservation): boolean =>
     input.observed.now - startedAt > service.health.start;

@@ -1,12 +1,12 @@
 /** The notes service, which hands its sessions over, as an App in a namespace of its own, and what tests ask of it. */
 import type { App } from '../../../src/app/model.ts';
 import { appFromData } from '../../../src/app/parse.ts';
-import type { ServiceStatus } from '../../../src/controller/status.ts';
+import { followPodLogs } from '../../../src/client/kubernetes/logs/pod-logs.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
-import type { AppObject, Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { namesOf, SERVICE_LABEL } from '../../../src/platform/kubernetes/objects/names.ts';
-import { followPodLogs } from '../../../src/client/kubernetes/pod-logs.ts';
+import type { AppObject, Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
 import { restartAnnotations, scaleAnnotations } from '../../../src/platform/kubernetes/wishes.ts';
+import type { ServiceStatus } from '../../../src/platform/status.ts';
 import { isCopied } from '../../../src/routing/hand-over/copied-table.ts';
 import { decodeStoredText, TABLE_KEY } from '../../../src/routing/router/published-structure.ts';
 import { until } from '../../cluster/until.ts';

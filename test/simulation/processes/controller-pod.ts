@@ -1,5 +1,5 @@
 /** A pod whose process is the real controller, with its watches, its lease and its queue. It is started again when it has ended. */
-import { controlCluster, type ControllerParts } from '../../../src/cli/cluster-leadership.ts';
+import { runOperator, type OperatorDependencies } from '../../../src/daemon/operator/run-operator.ts';
 import type { KubeClient } from '../../../src/kube/kube-client.ts';
 import type { Random } from '../../support/random.ts';
 import { verbsOf, type Carrier } from '../simulated-client.ts';
@@ -82,14 +82,14 @@ export class ControllerPod {
     process.uptime = random.next() * UPTIME;
     [this.#process, this.#told] = [process, told];
     time
-      .as(process, () => controlCluster(this.#parts(process), told.signal))
+      .as(process, () => runOperator(this.#parts(process), told.signal))
       .catch((cause: unknown) => {
         if (cause !== told.signal.reason) time.fault = new Error(`${this.identity} has crashed`, { cause });
       })
       .finally(() => this.kill(process));
   }
 
-  #parts(owner: SimulatedProcess): ControllerParts {
+  #parts(owner: SimulatedProcess): OperatorDependencies {
     const { cluster, watches, random, say } = this.#around;
     const { link, identity } = this;
     const carry: Carrier = (request, signal) => link.request(owner, request, signal);

@@ -1,0 +1,44 @@
+import { defineConfig } from 'oxlint';
+import { importRules } from './scripts/import-rules.ts';
+
+// oxlint-disable-next-line import/no-default-export -- oxlint reads its configuration from the default export.
+export default defineConfig({
+  plugins: ['typescript', 'unicorn', 'oxc', 'import', 'promise', 'node'],
+  categories: { correctness: 'error', suspicious: 'error' },
+  options: { typeAware: true },
+  ignorePatterns: ['node_modules', 'dist', '**/.holdfast/**'],
+  rules: {
+    'import/no-cycle': ['error', { ignoreTypes: false }],
+    'import/no-unassigned-import': 'off',
+    'import/no-default-export': 'error',
+    'typescript/no-explicit-any': 'error',
+    'typescript/no-non-null-assertion': 'error',
+    'typescript/consistent-type-imports': 'error',
+    'typescript/explicit-module-boundary-types': 'error',
+    'typescript/no-floating-promises': 'error',
+    'typescript/no-misused-promises': 'error',
+    'typescript/switch-exhaustiveness-check': 'error',
+    'typescript/no-unsafe-type-assertion': 'off',
+    'typescript/consistent-return': 'off',
+    complexity: ['error', { max: 10, variant: 'modified' }],
+    'max-depth': ['error', { max: 3 }],
+    'max-params': ['error', { max: 4 }],
+    'no-var': 'error',
+    'prefer-const': 'error',
+    eqeqeq: 'error',
+    'no-await-in-loop': 'off',
+    'no-shadow': 'off',
+    'unicorn/no-array-sort': 'off',
+    'unicorn/consistent-function-scoping': 'off',
+    'promise/always-return': 'off',
+    'promise/no-callback-in-promise': 'off',
+    'unicorn/no-array-reverse': 'off',
+  },
+  overrides: [
+    ...importRules(),
+    {
+      files: ['**/*.test.ts', 'test/**/*.ts', 'bench/**/*.ts'],
+      rules: { 'typescript/no-floating-promises': 'off' },
+    },
+  ],
+});

@@ -1,0 +1,74 @@
+/** Measures an application on a cluster. The virtual users run in a pod of that cluster. */
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { defined } from '../../base/defined.ts';
+import { sleepOrThrow } from '../../base/sleep.ts';
+import type { Target } from '../../client/app-client.ts';
+import { withClusterLoad } from '../../load/kubernetes/cluster-load.ts';
+import { prepareClusterTest } from '../../load/kubernetes/tested-application.ts';
+import type { LoadTestOptions } from '../../load/preconditions.ts';
+import type { MachineUse } from '../limit/machine-use.ts';
+import { CAPACITY_WARNING, type LoadControl, type Measure } from '../measure.ts';
+import { clusterDatabaseUse } from './database-use.ts';
+import { fullestNode, type NodeUsage } from './pod-usage.ts';
+
+/** A pod that uses more CPUs than this certainly has several busy threads. */
+const ONE_THREAD = 1.2;
+
+export async function withMeasurement(
+  target: Target,
+  options: LoadTestOptions,
+  measure: Measure,
+): Promise<void> {
+  const { users } = await prepareClusterTest(target, options, CAPACITY_WARNING);
+  const { client, object, app } = users;
+  const signal = target.interrupted;
+  const ref = { namespace: object.metadata.namespace ?? client.namespace, name: app.name };
+
+  return withClusterLoad(users, target, async ({ ask, scenario }) => {
+    const control: LoadControl = {
+      startUsers: (count) => ask('startUsers', count),
+      tryStage: async (plan) => {
+        const [stage, database] = await Promise.all([
+          ask('stage', plan),
+          sleepOrThrow(plan.settle, signal).then(
+            () => clusterDatabaseUse({ ...users, ask, signal }, plan.measure),
+            () => undefined,
+          ),
+        ]);
+        const machine = machineOf(await fullestNode(client, ref));
+        return { stage, ...defined({ machine, database }) };
+      },
+      signal,
+    };
+    await measure(control, { app, scenario });
+  });
+}
+
+/** A node counts as saturated from this CPU utilisation on. */
+const FULL = 0.92;
+/**
+ * On a saturated node a pod is assumed to want this multiple of the CPU it gets, so a mostly idle pod does not count as
+ * starved.
+ */
+const WANTS_MORE = 4;
+
+/** The metrics server reports neither CPU wait time nor per-thread usage, so both are estimated here. */
+function machineOf(usage: NodeUsage | undefined): MachineUse | undefined {
+  if (usage === undefined) return undefined;
+  const { node, processors, busy, pods } = usage;
+  const parts = pods.map(({ cpu, ...about }) => ({
+    ...about,
+    cpu,
+    wanted: busy >= FULL * processors ? Math.min(processors, WANTS_MORE * cpu) : cpu,
+    busiest: { ran: cpu <= ONE_THREAD ? Math.min(1, cpu) : 0, waited: 0 },
+    written: 0,
+  }));
+  return { node, processors, busy, parts };
+}
+
+/** An application on a cluster has no state folder, so the report goes to a temporary one. */
+export function reportFolder(): Promise<string> {
+  return mkdtemp(join(tmpdir(), 'holdfast-capacity-'));
+}

@@ -1,0 +1,67 @@
+/** Defines the commands that deploy an application to a cluster and change its version. */
+import type { Command } from 'commander';
+import type { AddCommand } from '../command.ts';
+import type { DeployOptions } from '../deploy.ts';
+import type { FollowOptions } from '../display/follow-rollout.ts';
+import type { RenderOptions } from '../render.ts';
+import type { WaitOptions } from '../wait.ts';
+import { NO_WAIT, onCluster } from './define.ts';
+
+export function addDeploy(add: AddCommand): void {
+  following(
+    add<DeployOptions>(
+      'deploy',
+      'apply the file to a cluster and follow the rollout',
+      async (c, o) => (await import('../deploy.ts')).deploy(o, c),
+      { examples: ['deploy --context production --namespace shop --create-namespace'] },
+    ),
+  )
+    .option('--create-namespace', 'create the namespace if it does not exist')
+    .option('--force', 'override fields that other tools (Helm, kubectl) have set differently');
+  onCluster(
+    add(
+      'diff',
+      'show what deploy would change; exits 0 for nothing, 1 for differences, 2 for an error',
+      async (c, o) => (await import('../diff.ts')).diff(o, c),
+    ),
+  );
+  add<RenderOptions>(
+    'render',
+    'print the manifests that deploy would send, without a cluster',
+    async (c, o) => (await import('../render.ts')).render(o, c),
+  )
+    .option('--namespace <name>', 'the namespace', 'default')
+    .option(
+      '--objects',
+      'print the objects that the controller would create instead, without the values of Secrets',
+    );
+  following(
+    add<FollowOptions>(
+      'release',
+      'roll out new images and follow the rollout',
+      async (c, o, changes) => (await import('../deploy.ts')).release(changes, o, c),
+      { examples: ['release login=registry.example/login:2 --context production'] },
+    ),
+  ).argument('<service=image...>', 'such as login=registry.example/login:2, or migrations=IMAGE');
+  following(
+    add<FollowOptions>(
+      'rollback',
+      'go back to the previous release that was ready',
+      async (c, o) => (await import('../deploy.ts')).rollback(o, c),
+      { examples: ['rollback --context production'] },
+    ),
+  );
+  onCluster(
+    add<WaitOptions>('wait', 'wait until an App is ready; in a pod it needs no context', async (c, o) =>
+      (await import('../wait.ts')).wait(o, c),
+    ),
+  )
+    .requiredOption('--app-resource <name>', 'the name of the App')
+    .option('--timeout <time>', 'how long to wait', '10m');
+}
+
+function following(command: Command): Command {
+  return onCluster(command)
+    .option('--timeout <time>', 'how long to follow the rollout', '1h')
+    .option('--no-wait', NO_WAIT);
+}

@@ -1,0 +1,61 @@
+/** Defines the commands that inspect and change a running application on either platform. */
+import { InvalidArgumentError } from 'commander';
+import type { ChangeOptions } from '../change.ts';
+import type { AddCommand } from '../command.ts';
+import type { ExplainOptions } from '../explain.ts';
+import type { LogsOptions } from '../logs.ts';
+import type { StatusOptions } from '../status.ts';
+import { NO_WAIT, onCluster } from './define.ts';
+
+export function addOperate(addCommand: AddCommand): void {
+  const add: AddCommand = (...definition) => onCluster(addCommand(...definition));
+  add<StatusOptions>(
+    'status',
+    'show the health of every component',
+    async (c, o) => (await import('../status.ts')).status(o, c),
+    { examples: ['status --watch', 'status --context production --json'] },
+  ).option('-w, --watch', 'keep refreshing');
+  add<LogsOptions>(
+    'logs',
+    'show the logs of the application, a service or an instance',
+    async (c, o, [about]) => (await import('../logs.ts')).logs(about, o, c),
+    { examples: ['logs login --follow', 'logs controller'] },
+  )
+    .argument('[about]', 'a service, an instance, database, migrations, ledger, router or controller')
+    .option('-f, --follow', 'keep printing new lines')
+    .option('-n, --lines <number>', 'how many existing lines of each source to show', count, 100);
+  add<ChangeOptions>(
+    'scale',
+    'change the number of instances',
+    async (c, o, counts) => (await import('../change.ts')).scale(counts, o, c),
+    { examples: ['scale login=3 community=4'] },
+  )
+    .argument('<service=number...>', 'such as login=3')
+    .option('--no-wait', NO_WAIT);
+  add<ChangeOptions>(
+    'restart',
+    'do a rolling restart of a service, without losing a request',
+    async (c, o, [service = '']) => (await import('../change.ts')).restart(service, o, c),
+    { examples: ['restart login'] },
+  )
+    .argument('<service>')
+    .option('--no-wait', NO_WAIT);
+  add<ExplainOptions>(
+    'explain',
+    'show which instance a user is routed to, and why',
+    async (c, o, [key = '']) => (await import('../explain.ts')).explain(key, o, c),
+    { examples: ['explain alice', 'explain alice --if +1'] },
+  )
+    .argument('<key>', "the user's routing key, such as the value of the header or cookie")
+    .option('--service <name>', 'required when more than one service is stateful')
+    .option(
+      '--if <change>',
+      'show what would move if an instance were added (+1) or removed (-login-2); can be repeated',
+      (change: string, before: readonly string[] | undefined) => [...(before ?? []), change],
+    );
+}
+
+function count(text: string): number {
+  if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError('a whole number is expected');
+  return Number(text);
+}

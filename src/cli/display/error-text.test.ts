@@ -1,0 +1,15 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { withCauses } from './error-text.ts';
+
+test('causes are told behind the message, unless it has their words', () => {
+  const cause = new Error('Access denied');
+  assert.equal(withCauses(new OperationError('it stopped', { cause })), 'it stopped: Access denied');
+  assert.equal(withCauses(new OperationError('no: Access denied', { cause })), 'no: Access denied');
+  assert.equal(
+    withCauses(new OperationError('no: ECONNREFUSED', { cause: new Error() })),
+    'no: ECONNREFUSED',
+  );
+  assert.equal(withCauses(new UserError('a mistake', { cause })), 'a mistake');
+});

@@ -1,0 +1,78 @@
+/** Follows the rollout of an App until it is ready or has clearly failed. */
+import { EXIT_FAILED } from '../../base/errors.ts';
+import { describeProblems, targetFlags } from '../../client/problems.ts';
+import { isDecided } from '../../client/readiness.ts';
+import type { Rollout } from '../../client/rollout.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import type { CommandContext, CommonOptions } from '../command.ts';
+import { durationOf } from '../duration-option.ts';
+import { follow } from './follow.ts';
+import { print, printJson } from './output.ts';
+import { Progress } from './progress.ts';
+import { painter } from './render-status.ts';
+
+export interface FollowOptions extends CommonOptions {
+  /** False returns as soon as the change has been submitted. */
+  readonly wait: boolean;
+  /** How long to follow the rollout, such as `1h`. */
+  readonly timeout: string;
+}
+
+/** After this many ms without a response from the controller, the user is pointed to `doctor`. */
+const PATIENCE = 10_000;
+
+/** @returns 0 when the rollout is complete, 1 when it fails or times out */
+export async function followRollout(
+  rollout: Rollout,
+  options: FollowOptions,
+  context: CommandContext,
+): Promise<number> {
+  const { name, generation, pace } = rollout;
+  const limit = AbortSignal.timeout(durationOf('--timeout', options.timeout));
+  if (!options.wait) {
+    if (options.json === true) printJson(context, { name, generation });
+    return 0;
+  }
+
+  const progress = new Progress(context.stderr);
+  const reminder = setTimeout(() => {
+    progress.note(`no controller has picked it up yet; see: holdfast doctor${targetFlags(options)}`);
+  }, PATIENCE);
+  const poll = async (): Promise<AppStatus | undefined> => {
+    const status = await rollout.status();
+    if (status !== undefined) clearTimeout(reminder);
+    return status;
+  };
+  const quit = AbortSignal.any([limit, context.interrupted]);
+  try {
+    const status = await follow(poll, { progress, until: isDecided, quit, pace });
+    return report(status, options, context);
+  } finally {
+    clearTimeout(reminder);
+  }
+}
+
+function report(status: AppStatus | undefined, options: FollowOptions, context: CommandContext): number {
+  if (options.json === true && status !== undefined) printJson(context, status);
+  if (status?.state === 'ready') {
+    if (options.json !== true) print(context, `\n${painter(context.stdout)('bold', status.url ?? 'ready')}`);
+    return 0;
+  }
+  if (context.interrupted.aborted) {
+    print(
+      context,
+      `The rollout continues in the background; see: holdfast status${targetFlags(options)}`,
+      'stderr',
+    );
+    return 0;
+  }
+  print(context, failure(status, options), 'stderr');
+  return EXIT_FAILED;
+}
+
+function failure(status: AppStatus | undefined, options: FollowOptions): string {
+  const late = `Not ready after ${options.timeout}; the rollout continues.`;
+  if (status === undefined) return late;
+  const problems = describeProblems(status, options);
+  return isDecided(status) ? problems : `${late}\n${problems}`;
+}

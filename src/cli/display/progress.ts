@@ -1,0 +1,84 @@
+/**
+ * Shows what each component is waiting for, how long it took and where it listens. On a terminal the lines are redrawn
+ * in place. Elsewhere each component is printed once, when it is ready.
+ */
+import { duration } from '../../base/format.ts';
+import { readinessOfParts, type PartReadiness } from '../../client/readiness.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import { LiveDisplay } from './live-display.ts';
+import { painter, type Paint } from './render-status.ts';
+
+/** Migrations that run for this many ms are reported, and again each time the duration doubles. */
+const FIRST_REMINDER = 5_000;
+
+export class Progress {
+  readonly #stream: NodeJS.WriteStream;
+  readonly #paint: Paint;
+  readonly #picture: LiveDisplay | undefined;
+  readonly #begun = Date.now();
+  /** When each component was first seen ready, in ms since the epoch. */
+  readonly #doneAt = new Map<string, number>();
+  /** The failures that were already printed. They can alternate, as they do when an image cannot be pulled. */
+  readonly #said = new Map<string, Set<string>>();
+  #frame = 0;
+  /** How long the migrations must have run for the next reminder, in ms. */
+  #remindAfter = FIRST_REMINDER;
+  #migratingSince: number | undefined;
+
+  constructor(stream: NodeJS.WriteStream) {
+    this.#stream = stream;
+    this.#paint = painter(stream);
+    this.#picture = stream.isTTY ? new LiveDisplay(stream) : undefined;
+  }
+
+  /** Shows the current status. */
+  show(status: AppStatus | undefined): void {
+    if (status === undefined) return;
+    const parts = readinessOfParts(status);
+    for (const { name, done } of parts) {
+      if (!done) this.#doneAt.delete(name);
+      else if (!this.#doneAt.has(name)) this.#doneAt.set(name, Date.now());
+    }
+    this.#remindOfMigrations(status);
+    this.#frame++;
+    if (this.#picture) this.#picture.draw(parts.map((part) => this.#line(part)).join('\n'));
+    else for (const part of parts) this.#sayOnce(part);
+  }
+
+  /** Prints a permanent line above the progress display. */
+  note(text: string): void {
+    const line = `  ${this.#paint('yellow', text)}`;
+    if (this.#picture) this.#picture.leave(line);
+    else this.#stream.write(`${line}\n`);
+  }
+
+  /** Without a terminal nothing else would show a hanging command, and a terminal cuts off the end of the line. */
+  #remindOfMigrations({ migrations, waiting }: AppStatus): void {
+    const reason = waiting.find(({ part }) => part === 'migrations')?.reason;
+    if (migrations.state !== 'running' || reason === undefined) return;
+    this.#migratingSince ??= Date.now();
+    if (Date.now() - this.#migratingSince < this.#remindAfter) return;
+    this.#remindAfter *= 2;
+    this.note(`migrations: ${reason}`);
+  }
+
+  #line(part: PartReadiness): string {
+    const mark = part.done
+      ? this.#paint('green', '✔')
+      : part.failed
+        ? this.#paint('red', '✘')
+        : this.#paint('yellow', '◐◓◑◒'.charAt(this.#frame % 4));
+    const took = part.done ? duration((this.#doneAt.get(part.name) ?? 0) - this.#begun) : '';
+    return `  ${mark} ${part.name.padEnd(12)} ${took.padStart(7)}  ${this.#paint('dim', part.text)}`;
+  }
+
+  /** Without a terminal, prints a component once when it is ready and once for each distinct failure. */
+  #sayOnce(part: PartReadiness): void {
+    const said = part.done ? 'done' : part.failed ? part.text : undefined;
+    const before = this.#said.get(part.name) ?? new Set();
+    if (said === undefined || before.has(said)) return;
+    // The set is reset, so that a failure after the component was ready is printed again.
+    this.#said.set(part.name, part.done ? new Set([said]) : before.add(said));
+    this.#stream.write(`${this.#line(part)}\n`);
+  }
+}

@@ -1,0 +1,169 @@
+/** Formats a status, with one aligned line for each component and instance. Pure. */
+import { styleText } from 'node:util';
+import { defined } from '../../base/defined.ts';
+import { counted, duration } from '../../base/format.ts';
+import { replicationState } from '../../client/database/members.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import { needsOperator } from '../../database/recovery/data-report.ts';
+import { COMPONENT_NAMES, componentsOf, type Component } from '../../platform/components.ts';
+import type { ContractStatus, InstanceStatus, MemberStatus, ServiceStatus } from '../../platform/status.ts';
+
+/** Applies a `styleText` format to a text. */
+export type Paint = (format: Parameters<typeof styleText>[0], text: string) => string;
+
+/** Returns a `Paint` that colours text only on a terminal, and respects NO_COLOR. */
+export function painter(stream: NodeJS.WriteStream): Paint {
+  return (format, text) => styleText(format, text, { stream });
+}
+
+/** @param now in ms since the epoch */
+export function renderStatus(status: AppStatus, now: number, paint: Paint): string {
+  return [
+    `${paint('bold', status.name)}  ${paintState(status.state, paint)}  ${status.url ?? ''}`,
+    ...(status.problem === undefined ? [] : [`  ${paint('yellow', indent(status.problem, 2))}`]),
+    '',
+    ...componentsOf(status).flatMap((component) => renderComponent(component, paint)),
+    ...status.services.flatMap((service) => renderService(service, now, paint)),
+    ...renderRedundancy(status, paint),
+    ...renderWaits(status, paint),
+  ].join('\n');
+}
+
+function renderComponent(component: Component, paint: Paint): string[] {
+  const { detail, members = [], contract } = component;
+  return [
+    part({ ...component, text: detail }, paint),
+    ...renderMembers(members, paint),
+    ...members.flatMap(({ id, warnings = [] }) =>
+      warnings.map((text) => paint('yellow', `    warning: ${id}: ${text}`)),
+    ),
+    ...(contract === undefined ? [] : [renderContract(contract, paint)]),
+  ];
+}
+
+function renderRedundancy({ redundancy = [] }: AppStatus, paint: Paint): string[] {
+  return redundancy.length === 0
+    ? []
+    : ['', ...redundancy.map((text) => paint('yellow', `warning: ${text}`))];
+}
+
+/** Lists the waits, except those of components whose problem is already shown on their own line. */
+function renderWaits({ migrations, waiting }: AppStatus, paint: Paint): string[] {
+  const shownAbove: readonly string[] = COMPONENT_NAMES.filter(
+    (name) => name !== 'migrations' || migrations.state !== 'running',
+  );
+  const waits = waiting
+    .filter(({ part: about }) => !shownAbove.includes(about))
+    .map(({ part: about, reason }) => paint('dim', `  ${about}: ${reason}`));
+  return waits.length === 0 ? [] : ['', 'waits for', ...waits];
+}
+
+/** A single member is already covered by the database's own line. */
+function renderMembers(members: readonly MemberStatus[], paint: Paint): string[] {
+  if (members.length < 2) return [];
+  return members.map((member) => {
+    const { id, role, state, address = '', problem } = member;
+    const text = [role, address, replicationState(member)].filter((words) => words !== '').join(', ');
+    return part(
+      { name: `  ${id}`, text, state, ...defined({ problem: needsOperator(problem) ? undefined : problem }) },
+      paint,
+    );
+  });
+}
+
+function renderContract({ state, files, reason }: ContractStatus, paint: Paint): string {
+  const names = files.join(', ');
+  if (state === 'held') return part({ name: 'contract', state, text: names, problem: reason }, paint);
+  return part({ name: 'contract', state, text: names === '' ? reason : `${names}: ${reason}` }, paint);
+}
+
+function renderService(service: ServiceStatus, now: number, paint: Paint): string[] {
+  const kind = service.stateful ? `stateful, epoch ${service.epoch ?? 0}` : 'stateless';
+  const state = service.ready >= service.wanted ? 'ready' : 'changing';
+  const width = Math.max(12, ...service.instances.map(({ id }) => id.length + 2));
+  return [
+    '',
+    `${paint('bold', service.name.padEnd(12))} ${paintState(state, paint)}  ${service.ready} of ${service.wanted} ready, ${kind}`,
+    ...[...renderLoss(service, now), ...renderCopies(service)].map((line) => paint('yellow', line)),
+    ...service.instances.map((instance) => renderInstance(instance, { now, paint, width })),
+  ];
+}
+
+function renderLoss({ lost }: ServiceStatus, now: number): string[] {
+  return lost === undefined
+    ? []
+    : [
+        `  sessions were lost ${duration(Math.max(0, now - lost.at))} ago, epoch ${lost.epoch}: ${lost.reason}`,
+      ];
+}
+
+/** Under load about this many changes are always being replicated, which is not worth a warning. */
+const USUAL_PENDING = 100;
+
+/** Returns a warning line when some sessions have no replica. */
+function renderCopies({ copies, instances }: ServiceStatus): string[] {
+  if (copies === undefined) return [];
+  const sessions = instances.reduce((sum, instance) => sum + (instance.sessions ?? 0), 0);
+  const isLate = copies.pending > Math.max(USUAL_PENDING, sessions / 10);
+  const { alone, incomplete, pending, silent } = copies;
+  const facts = [
+    alone === 0 ? undefined : `${counted(alone, 'slot')} without a backup owner`,
+    incomplete === 0 ? undefined : `${counted(incomplete, 'slot')} being replicated`,
+    isLate ? `${pending} changes not yet replicated` : undefined,
+    silent.length === 0 ? undefined : `no response from ${silent.join(', ')}`,
+  ].filter((fact) => fact !== undefined);
+  return facts.length === 0 ? [] : [`  copies: ${facts.join(', ')}`];
+}
+
+interface InstanceView {
+  readonly now: number;
+  readonly paint: Paint;
+  /** The width of the name column. */
+  readonly width: number;
+}
+
+function renderInstance(instance: InstanceStatus, { now, paint, width }: InstanceView): string {
+  const facts = [
+    instance.address === '' ? undefined : instance.address,
+    instance.pid === null ? undefined : `pid ${instance.pid}`,
+    instance.node === undefined ? undefined : `on ${instance.node}`,
+    `for ${duration(now - instance.since)}`,
+    instance.share === undefined ? undefined : `${(instance.share * 100).toFixed(1)} % of users`,
+    instance.warm === undefined ? undefined : `warming up, ${Math.round(instance.warm * 100)} % of its share`,
+    sessionWords(instance),
+    instance.leaveBy === undefined
+      ? undefined
+      : `stops in ${duration(Math.max(0, instance.leaveBy - now))} at the latest`,
+    instance.failures > 0 ? `failed ${instance.failures} in a row` : undefined,
+  ].filter((fact) => fact !== undefined);
+  const problem =
+    instance.problem === undefined ? '' : `\n      ${paint('yellow', indent(instance.problem))}`;
+  return `  ${instance.id.padEnd(width)}${paintState(instance.state, paint)}  ${paint('dim', facts.join(', '))}${problem}`;
+}
+
+function sessionWords({ sessions, pinned }: InstanceStatus): string | undefined {
+  if (pinned !== undefined) return `${counted(pinned, 'user')} left`;
+  return sessions === undefined ? undefined : counted(sessions, 'session');
+}
+
+interface Part {
+  readonly name: string;
+  readonly state: string;
+  readonly text: string;
+  readonly problem?: string;
+}
+
+function part({ name, state, text, problem }: Part, paint: Paint): string {
+  const words = problem === undefined ? '' : `\n      ${paint('yellow', indent(problem))}`;
+  return `${name.padEnd(12)} ${paintState(state, paint)}  ${paint('dim', text)}${words}`;
+}
+
+function indent(text: string, by = 6): string {
+  return text.trimEnd().replaceAll('\n', `\n${' '.repeat(by)}`);
+}
+
+/** Colours a state: green is healthy, red needs attention, and yellow is in progress. */
+export function paintState(state: string, paint: Paint): string {
+  if (['ready', 'applied', 'none'].includes(state)) return paint('green', state);
+  return paint(['dead', 'failed', 'failing', 'held'].includes(state) ? 'red' : 'yellow', state);
+}

@@ -1,0 +1,65 @@
+/** `holdfast drill` injects a fault into a running application under load, and shows whether anything was lost. */
+import { EXIT_FAILED, UserError } from '../base/errors.ts';
+import type { Drill } from '../drill/drills.ts';
+import { hasPassed, jsonReport, textReport } from '../drill/report.ts';
+import { availableDrills, clusterUndo, runDrills } from '../drill/run-drills.ts';
+import type { LoadTestOptions } from '../load/preconditions.ts';
+import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
+import { print, printJson } from './display/output.ts';
+import { durationOf } from './duration-option.ts';
+
+export interface DrillOptions extends CommonOptions, LoadTestOptions {
+  /** Uncordons a node. This is the undo command of `drain-node`. */
+  readonly releaseNode?: string;
+  /** `SERVICE=IMAGE`: restores an image. This is the undo command of `bad-release`. */
+  readonly takeBack?: string;
+  /** Only lists the drills. */
+  readonly list?: boolean;
+  /** How long the load runs before the fault and after the recovery, such as `5s`. */
+  readonly calm: string;
+}
+
+/** This name runs every drill that applies to the application. */
+const ALL = 'all';
+/** @returns 0 when nothing was lost, 1 when something was */
+export async function drill(
+  name: string | undefined,
+  options: DrillOptions,
+  context: CommandContext,
+): Promise<number> {
+  const target = targetOf(options, context);
+  if (options.releaseNode !== undefined)
+    return (await clusterUndo()).uncordonNode(target, options.releaseNode).then(() => 0);
+  if (options.takeBack !== undefined)
+    return (await clusterUndo()).restoreImage(target, options.takeBack).then(() => 0);
+  const all = availableDrills(target);
+  if (options.list === true) return list(all, options, context);
+  const { shown, skipped } = await runDrills(target, drillsOf(all, name), {
+    ...options,
+    calm: durationOf('--calm', options.calm),
+    onReport: (report) => {
+      if (options.json !== true) print(context, `${textReport(report)}\n`);
+    },
+  });
+  const passed = shown.every(hasPassed);
+  if (options.json === true) printJson(context, { passed, drills: shown.map(jsonReport), skipped });
+  return passed ? 0 : EXIT_FAILED;
+}
+
+function drillsOf(all: readonly Drill[], name: string | undefined): readonly Drill[] {
+  const found = all.filter((drill) => drill.name === name || name === ALL);
+  if (found.length > 0) return found;
+  const names = [...all.map(({ name }) => name), ALL].join(', ');
+  throw new UserError(
+    name === undefined ? `which drill? ${names}` : `there is no drill "${name}"; there are ${names}`,
+  );
+}
+
+function list(all: readonly Drill[], { json }: DrillOptions, context: CommandContext): number {
+  const drills = all.map(({ name, does, noticed }) => ({ name, does, noticed }));
+  if (json === true) printJson(context, drills);
+  else
+    for (const { name, does, noticed } of drills)
+      print(context, `${name}\n  ${does}\n  users may notice: ${noticed}`);
+  return 0;
+}

@@ -1,0 +1,87 @@
+/**
+ * The interface through which programs operate a running application, wherever it runs. It takes plain values and
+ * writes no output, so the command line and a web server can both use it. `connect` returns an implementation.
+ */
+import type { Environment } from '../base/environment.ts';
+import type { ApplicationControl, AppStatus } from '../controller/control.ts';
+import type { DataStamp } from '../database/data-stamp.ts';
+import type { LeaseStore } from '../database/replication/lease-store.ts';
+import type { CheckpointStore } from '../ledger/checkpoint-store.ts';
+import type { Ledger } from '../ledger/client/ledger.ts';
+import type { Status } from '../platform/status.ts';
+import type { PasswordRotation } from './database/password-rotation.ts';
+
+/** Says which application to operate, and on whose behalf. */
+export interface Target {
+  /** A folder or a file. The default is the nearest holdfast.yaml at or above `cwd`. */
+  readonly app?: string | undefined;
+  /** A kubeconfig context, or `.` for the current one. Without it the application is on this machine. */
+  readonly context?: string | undefined;
+  /** The default is the context's own namespace. */
+  readonly namespace?: string | undefined;
+  readonly cwd: string;
+  readonly env: Environment;
+  /** Aborting it cancels long operations in an orderly way. */
+  readonly interrupted: AbortSignal;
+  /** Aborting it also skips their cleanup. */
+  readonly hurried: AbortSignal;
+  /** Receives progress messages and warnings that are meant for a person. */
+  readonly notify: (message: string) => void;
+}
+
+/** Methods throw a `UserError` that says what to do when the application is not running or does not exist. */
+export interface AppClient extends ApplicationControl {
+  /** Migrations run in a Job, whose output is not part of the status. */
+  readonly hasMigrationJob: boolean;
+  /** Returns the most detailed status available, which is slower to collect than `status`. */
+  inspect(): Promise<AppStatus>;
+  /** Calls `onLine` for each selected line. With `follow` it resolves only when the target is interrupted. */
+  logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void>;
+  /** Returns the last lines that an instance or a component has written. */
+  lastLines(id: string, count: number): Promise<readonly string[]>;
+  database(): Promise<DatabaseClient>;
+  ledger(): Promise<LedgerAccess>;
+}
+
+export interface LogQuery {
+  /** A service, an instance or a component. The default is everything except the controller. */
+  readonly about: string | undefined;
+  /** How many existing lines of each source to start with. */
+  readonly lines: number;
+  readonly follow: boolean;
+}
+
+export interface LogLine {
+  /** The instance or component that wrote the line. */
+  readonly id: string;
+  readonly text: string;
+}
+
+/** The platform-specific part of operating a database. `client/database/` builds on it. */
+export interface DatabaseClient {
+  /** A member may fail without a reason in its status, because a NetworkPolicy can cut its agent off. */
+  readonly mayLackReasons: boolean;
+  /** Adds what only the members' agents know, such as replication lag. */
+  withDetails(database: Status['database']): Promise<Status['database']>;
+  /** Returns the lease of a database with several servers. It works without the controller. */
+  leaseStore(): Promise<LeaseStore>;
+  url(request: UrlRequest): Promise<string>;
+  passwords(topology: string): Promise<PasswordRotation>;
+  /** Replaces the record that a single server's data is checked against at startup. */
+  writeRecord(record: DataStamp, server: string): Promise<void>;
+}
+
+export interface UrlRequest {
+  /** Returns the address that reads from the replicas. */
+  readonly read?: boolean;
+  /** Includes the user and password of this service, or of `migrator`. */
+  readonly login?: string;
+}
+
+export interface LedgerAccess {
+  connect(): Promise<Ledger>;
+  /** Returns the checkpoints that are stored outside the database, unless the ledger is known only by its URL. */
+  checkpoints(): Promise<CheckpointStore | undefined>;
+  /** Returns the signing key's seed from the platform's own storage, never from the ledger under test. */
+  seed(): Promise<string | undefined>;
+}

@@ -1,0 +1,40 @@
+/** Builds the environment in which `holdfast run` runs a command on this machine. */
+import { loadApp } from '../app/load.ts';
+import type { Environment } from '../base/environment.ts';
+import { UserError } from '../base/errors.ts';
+import { migratorUser, serviceUser } from '../database/accounts.ts';
+import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
+import { runningEndpoints } from '../platform/machine/running-endpoints.ts';
+import { serviceEnvironment } from '../platform/machine/service-environment.ts';
+import { stateFolder } from '../platform/machine/state-folder.ts';
+import type { Target } from './app-client.ts';
+import { localDatabase } from './local-database.ts';
+import { warnOfOtherController } from './machine/running-version.ts';
+
+/**
+ * Returns an instance's environment without its listening ports, on top of the caller's own. A console needs the
+ * caller's terminal settings, and some commands read a password from a variable.
+ *
+ * @param migrator uses the account that may change the schema
+ */
+export async function commandEnvironment(
+  target: Target,
+  name: string,
+  { migrator }: { readonly migrator?: boolean },
+): Promise<{ readonly folder: string; readonly env: Environment }> {
+  const { app, folder } = await loadApp(target.app, target.cwd);
+  const service = app.services.find((candidate) => candidate.name === name);
+  if (service === undefined)
+    throw new UserError(
+      `there is no service "${name}"; there are ${app.services.map((s) => s.name).join(', ')}`,
+    );
+  const state = stateFolder(folder);
+  await checkStateFolder(state);
+  await warnOfOtherController(state, target);
+  const shell = target.env;
+  const user = migrator === true || service.changesSchema === true ? migratorUser : serviceUser(name);
+  const database = app.database && (await localDatabase(app, folder, { user, shell }));
+  const endpoints = await runningEndpoints(app, state, database?.url);
+  const { all } = await serviceEnvironment(app, service, endpoints, { folder, state, shell });
+  return { folder, env: { ...shell, ...all, INSTANCE: `${name}-run` } };
+}

@@ -1,0 +1,51 @@
+/**
+ * The only place that asks which platform a target is on. Each implementation is loaded on demand, so a command on a
+ * machine never loads the Kubernetes client.
+ */
+import type { AppClient, LedgerAccess, Target } from './app-client.ts';
+import type { Finding } from './finding.ts';
+
+/** Runs the branch for the target's platform. Code that must go below `AppClient`, such as fault injection, uses it. */
+export function onPlatform<Result>(
+  { context }: Pick<Target, 'context'>,
+  branches: { readonly machine: () => Result; readonly cluster: () => Result },
+): Result {
+  return context === undefined ? branches.machine() : branches.cluster();
+}
+
+/**
+ * @throws UserError when the application's folder or the kubeconfig context does not exist
+ * @example
+ * const client = await connect({ ...target, context: 'production' });
+ * await client.scale({ login: 3 });
+ */
+export function connect(target: Target): Promise<AppClient> {
+  return onPlatform<Promise<AppClient>>(target, {
+    machine: async () => (await import('./machine/machine-client.ts')).connectMachine(target),
+    cluster: async () => (await import('./kubernetes/kubernetes-client.ts')).connectKubernetes(target),
+  });
+}
+
+/** Checks that the platform has everything the application needs. It also works where there is no application yet. */
+export function diagnose(target: Target): Promise<Finding[]> {
+  return onPlatform(target, {
+    machine: async () => (await import('./machine/doctor.ts')).machineFindings(target),
+    cluster: async () => (await import('./kubernetes/doctor/doctor.ts')).clusterFindings(target),
+  });
+}
+
+/** Reaches the application's ledger. On a machine LEDGER_URL takes precedence, as it is set for services and `run`. */
+export async function connectLedger(target: Target): Promise<LedgerAccess> {
+  const own = async (): Promise<LedgerAccess> => (await connect(target)).ledger();
+  const url = onPlatform(target, {
+    machine: () => (target.app === undefined ? (target.env['LEDGER_URL'] ?? '') : ''),
+    cluster: () => '',
+  });
+  if (url === '') return own();
+  const { Ledger } = await import('../ledger/client/ledger.ts');
+  return {
+    connect: () => Promise.resolve(new Ledger({ url })),
+    checkpoints: () => Promise.resolve(undefined),
+    seed: async () => (await own()).seed(),
+  };
+}

@@ -1,0 +1,47 @@
+/** Reports a database's members, and what would happen if its primary failed now. */
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { UserError } from '../../base/errors.ts';
+import type { Lease } from '../../database/replication/lease.ts';
+import { outlook, type Outlook } from '../../database/replication/outlook.ts';
+import type { Status } from '../../platform/status.ts';
+import type { AppClient } from '../app-client.ts';
+import { unreplicatedRows } from './members.ts';
+
+export interface DatabaseHealth {
+  readonly database: Status['database'];
+  /** Only a database with several servers has a lease. */
+  readonly lease: Lease | undefined;
+  readonly failover: Outlook;
+}
+
+export async function databaseHealth(client: AppClient, signal: AbortSignal): Promise<DatabaseHealth> {
+  const database = await databaseStatusOf(client);
+  const lease = hasSeveralServers(database) ? await readLease(client, signal) : undefined;
+  return { database, lease, failover: failoverOf(database, lease) };
+}
+
+/** @throws UserError when the application has no database */
+export async function databaseStatusOf(client: AppClient): Promise<Status['database']> {
+  const status = await client.status();
+  if (status === undefined || status.database.topology === 'none')
+    throw new UserError('the application has no database');
+  return (await client.database()).withDetails(status.database);
+}
+
+/** Reads the lease of a database with several servers, which names the primary and its standby. */
+export async function readLease(client: AppClient, signal: AbortSignal): Promise<Lease> {
+  const store = await (await client.database()).leaseStore();
+  return store.read(signal);
+}
+
+/** The members' own reports are newer than the lease, which names a standby that has stopped until the primary replaces it. */
+function failoverOf({ topology, members = [] }: Status['database'], lease: Lease | undefined): Outlook {
+  if (unreplicatedRows(members).length > 0)
+    return {
+      sentence: 'A failover would lose the rows of tables that are not replicated: see the warnings.',
+      isSafe: false,
+    };
+  const standby = members.find(({ id }) => id === lease?.standby?.id);
+  const isDown = lease !== undefined && standby !== undefined && standby.state !== 'ready';
+  return outlook(topology, isDown ? { ...lease, standby: null } : lease, standby?.behind);
+}

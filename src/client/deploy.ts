@@ -1,0 +1,97 @@
+/** Deploys a `holdfast.yaml` to a cluster, or shows what deploying it would send and change. */
+import { appFromData } from '../app/parse.ts';
+import type { Environment } from '../base/environment.ts';
+import { version } from '../base/own-build.ts';
+import { alreadyExists } from '../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../kube/kube-object.ts';
+import type { Manifest } from '../platform/kubernetes/objects/manifest.ts';
+import type { Images } from '../platform/kubernetes/objects/pod-parts.ts';
+import { renderedObjects } from '../platform/kubernetes/objects/rendered-objects.ts';
+import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
+import type { Target } from './app-client.ts';
+import { requireAppType, type AppRef } from './kubernetes/app-access.ts';
+import { warnOfOtherVersions } from './kubernetes/cluster-versions.ts';
+import { connectCluster, type Cluster } from './kubernetes/connection.ts';
+import { applyApp, tryApply } from './kubernetes/deploy/apply-app.ts';
+import { appManifest, bundleOf } from './kubernetes/deploy/bundle.ts';
+import { clusterDotenvClashes, loadClusterFile } from './kubernetes/deploy/cluster-file.ts';
+import { differences, mayShowOfSpec, type Difference } from './kubernetes/deploy/differences.ts';
+import { objectChanges, type ObjectChange } from './kubernetes/deploy/object-changes.ts';
+import { removeOldFiles, tieToApp, uploadFiles } from './kubernetes/deploy/upload-files.ts';
+import { rolloutOf, type Rollout } from './rollout.ts';
+
+export interface DeployRequest {
+  readonly createNamespace?: boolean;
+  /** Overrides fields that other field managers have set in the App. */
+  readonly force?: boolean;
+}
+
+/** Validates the App with a dry run, uploads the migrations, and applies it. @throws UserError before anything is applied */
+export async function deployApp(target: Target, request: DeployRequest): Promise<Rollout> {
+  const cluster = await connectCluster(target);
+  const { client, namespace } = cluster;
+  const file = await loadClusterFile(target.app, target.cwd);
+  for (const clash of await clusterDotenvClashes(file)) target.notify(`warning: ${clash}`);
+  const { ref, spec, files } = await bundleOf(file, namespace);
+  await warnOfOtherVersions({ client, ref }, target);
+  const application = { ref, spec, force: request.force === true };
+  if (request.createNamespace === true) await createNamespace(cluster);
+  await tryApply(client, application);
+  if (files !== undefined) await uploadFiles(client, files);
+  const object = await applyApp(client, application);
+  if (files !== undefined) await tieToApp(client, files, object);
+  await removeOldFiles(client, object);
+  const rollout = rolloutOf({ client, ref }, object);
+  target.notify(`${ref.name} is deployed to ${namespace}, generation ${rollout.generation}`);
+  return rollout;
+}
+
+async function createNamespace({ client, namespace }: Cluster): Promise<void> {
+  try {
+    await client.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+  } catch (error) {
+    if (!alreadyExists(error)) throw error;
+  }
+}
+
+export interface AppDiff {
+  readonly ref: AppRef;
+  readonly app: 'missing' | 'there';
+  readonly spec: readonly Difference[];
+  readonly objects: readonly ObjectChange[];
+}
+
+/** Compares the file with the deployed App, and the objects that each renders to. Secret values are masked. */
+export async function diffApp(target: Target): Promise<AppDiff> {
+  const { client, namespace } = await connectCluster(target);
+  const { ref, spec } = await bundleOf(await loadClusterFile(target.app, target.cwd), namespace);
+  const live = await client.get<AppObject>(RESOURCE_TYPES.App, ref).catch(requireAppType);
+  return {
+    ref,
+    app: live === undefined ? 'missing' : 'there',
+    spec: differences(live?.spec, spec, mayShowOfSpec),
+    objects: objectChanges(live?.spec, spec, { namespace, images: defaultImages(target.env) }),
+  };
+}
+
+/** Returns what `deployApp` would send or, with `objects`, what the controller would create. It needs no cluster. */
+export async function renderApp(
+  target: Target,
+  { objects }: { readonly objects?: boolean },
+): Promise<readonly Manifest[]> {
+  const { namespace = 'default' } = target;
+  const bundle = await bundleOf(await loadClusterFile(target.app, target.cwd), namespace);
+  if (objects === true)
+    return renderedObjects(appFromData(bundle.spec), { namespace, images: defaultImages(target.env) });
+  return [...(bundle.files === undefined ? [] : [bundle.files]), appManifest(bundle)];
+}
+
+/** Only the controller knows its real images, so these are the chart's defaults. */
+function defaultImages(env: Environment): Images {
+  const tag = version();
+  return {
+    holdfast: env['HOLDFAST_IMAGE'] ?? `localhost/holdfast:${tag}`,
+    database: env['HOLDFAST_DATABASE_IMAGE'] ?? `localhost/holdfast-database:${tag}`,
+    pullPolicy: 'IfNotPresent',
+  };
+}

@@ -1,0 +1,103 @@
+/**
+ * Reads and changes an application through its App resource: the status is read from it, and overrides are written to
+ * its annotations. While the API server is unreachable, the last known status is returned.
+ */
+import type { App } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
+import { UserError } from '../../base/errors.ts';
+import type { ApplicationControl, AppStatus } from '../../controller/control.ts';
+import { KubeUnreachable } from '../../kube/kube-error.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { appCondition } from '../../platform/kubernetes/observe/readiness.ts';
+import { restartAnnotations, scaleAnnotations } from '../../platform/kubernetes/wishes.ts';
+import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import { changeApp, readApp } from './app-access.ts';
+import { statusOfApp, stillPending, withPendingOverrides, type PendingOverrides } from './app-status.ts';
+import type { ClusterApp } from './connection.ts';
+import { explainUser } from './explain-user.ts';
+import { retryMigrations } from './retry-migrations.ts';
+
+/** The polling interval for an App, in ms. */
+export const PACE = 400;
+
+export class ClusterControl implements ApplicationControl {
+  readonly pace = PACE;
+  readonly #app: ClusterApp;
+  #pending: PendingOverrides = {};
+  #last: { readonly object: AppObject; readonly status: AppStatus } | undefined;
+
+  constructor(app: ClusterApp) {
+    this.#app = app;
+  }
+
+  async status(): Promise<AppStatus> {
+    return (await this.observe()).status;
+  }
+
+  /** Returns the status together with the generation of the App that it describes. */
+  async observe(): Promise<{ status: AppStatus; generation: number }> {
+    const { object, status } = await this.#read();
+    return { status, generation: Number(object.status?.['observedGeneration'] ?? 0) };
+  }
+
+  async #read(): Promise<{ object: AppObject; status: AppStatus }> {
+    const { client, ref } = this.#app;
+    try {
+      const object = await readApp(client, ref);
+      const status = statusOfApp(object);
+      this.#pending = stillPending(status, this.#pending);
+      this.#last = { object, status: withPendingOverrides(status, object, this.#pending) };
+      return this.#last;
+    } catch (error) {
+      if (!(error instanceof KubeUnreachable) || this.#last === undefined) throw error;
+      const { object, status } = this.#last;
+      const waiting = [...status.waiting, { part: 'cluster', reason: error.message }];
+      return { object, status: { ...status, state: 'changing', waiting } };
+    }
+  }
+
+  async scale(counts: Readonly<Record<string, number>>): Promise<AppStatus> {
+    const { client, ref } = this.#app;
+    await changeApp(client, ref, (object) => ({
+      annotations: scaleAnnotations(object, changeable(object), counts),
+    }));
+    this.#pending = { ...this.#pending, counts };
+    return this.status();
+  }
+
+  async restart(service: string): Promise<AppStatus> {
+    const { client, ref } = this.#app;
+    const before = await changeApp(client, ref, (object) => ({
+      annotations: restartAnnotations(object, changeable(object), service),
+    }));
+    const found = statusOfApp(before).services.find(({ name }) => name === service);
+    const instances = found?.instances.map(({ id }) => id) ?? [];
+    this.#pending = { ...this.#pending, replaced: { ...this.#pending.replaced, [service]: instances } };
+    return this.status();
+  }
+
+  async migrate(): Promise<AppStatus> {
+    const { client, ref } = this.#app;
+    const { object } = await this.#read();
+    changeable(object);
+    const failed = await retryMigrations(client, ref, Date.now());
+    const heldSince = appCondition(object, 'Stalled')?.lastTransitionTime;
+    if (failed > 0 && heldSince !== undefined) this.#pending = { heldSince };
+    return this.status();
+  }
+
+  async explain(question: UserQuestion): Promise<Explanation> {
+    const { client, ref } = this.#app;
+    const object = await readApp(client, ref);
+    const instances = statusOfApp(object).services.flatMap((service) => service.instances);
+    return explainUser(client, ref, appFromData(object.spec), { ...question, instances });
+  }
+}
+
+function changeable({ metadata, spec }: AppObject): App {
+  const app = appFromData(spec);
+  if (!app.paused) return app;
+  throw new UserError(
+    `${metadata.name} is paused, so it cannot be changed; remove \`paused\` from the file, then: holdfast deploy`,
+  );
+}

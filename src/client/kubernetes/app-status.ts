@@ -1,0 +1,107 @@
+/** Converts the status of an App resource to the status that a machine would report. Pure. */
+import { defined } from '../../base/defined.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { appCondition, readinessOf, type Readiness } from '../../platform/kubernetes/observe/readiness.ts';
+import type { InstanceStatus, ServiceStatus, Status } from '../../platform/status.ts';
+
+/** Overrides that this client has written and that the controller may not have seen yet. */
+export interface PendingOverrides {
+  /** The requested instance counts, by service. */
+  readonly counts?: Readonly<Record<string, number>>;
+  /** The instances that a restart must replace, by service. */
+  readonly replaced?: Readonly<Record<string, readonly string[]>>;
+  /** Set after a retry of the migrations: the transition time of the App's `Stalled` condition before the retry. */
+  readonly heldSince?: string;
+}
+
+export function statusOfApp(object: AppObject): AppStatus {
+  const readiness = readinessOf(object);
+  const { problem, ...state } = stateOf(readiness, reported(object));
+  const known = { ...NOTHING, name: object.metadata.name, ...reported(object) };
+  const waits = { part: 'application', reason: unseenReason(object) };
+  const waiting = readiness.state === 'unseen' ? [waits, ...known.waiting] : known.waiting;
+  const migrations = { ...NOTHING.migrations, ...known.migrations };
+  const services = known.services.map(completed);
+  return { ...known, migrations, services, waiting, ...state, ...defined({ problem }) };
+}
+
+const NOTHING: Omit<Status, 'name'> = {
+  url: null,
+  state: 'changing',
+  services: [],
+  database: { topology: 'none', state: 'unknown' },
+  migrations: { state: 'none', applied: 0, pending: 0 },
+  router: { state: 'unknown' },
+  waiting: [],
+};
+
+/** Returns the status without the fields that only the App resource has. */
+function reported({ status }: AppObject): Partial<Status> {
+  const { observedGeneration: _, takesReleases: _takes, conditions: _conditions, ...detail } = status ?? {};
+  return detail;
+}
+
+function completed(service: ServiceStatus): ServiceStatus {
+  const instances = service.instances as readonly (Omit<InstanceStatus, 'pid'> & { pid?: number })[];
+  return { ...service, instances: instances.map((instance) => ({ pid: null, ...instance })) };
+}
+
+function stateOf(
+  { state, message }: Readiness,
+  { state: known = 'changing' }: Partial<Status>,
+): Pick<AppStatus, 'state'> & { problem?: string } {
+  if (state === 'ready') return { state: 'ready' };
+  if (state === 'stalled') return { state: 'failing', problem: message };
+  return { state: known === 'failing' && state === 'waiting' ? 'failing' : 'changing' };
+}
+
+function unseenReason({ status }: AppObject): string {
+  return Number(status?.['observedGeneration'] ?? 0) === 0
+    ? 'no controller has looked at it yet (is it installed? holdfast doctor says so)'
+    : 'the controller has not looked at the latest change yet';
+}
+
+/** Reports `changing` until the status shows that the controller has seen the pending overrides. */
+export function withPendingOverrides(
+  status: AppStatus,
+  object: AppObject,
+  pending: PendingOverrides,
+): AppStatus {
+  const services = status.services.filter((service) => isUnseen(service, pending)).map(({ name }) => name);
+  const waits = services.map((part) => ({ part, reason: 'is asked of the controller' }));
+  if (isUnseenRetry(status, object, pending)) return retried(status);
+  if (waits.length === 0) return status;
+  return { ...status, state: 'changing', waiting: [...status.waiting, ...waits] };
+}
+
+/** Drops the counts that the controller has seen, because autoscaling or another user may change them again. */
+export function stillPending({ services }: Status, pending: PendingOverrides): PendingOverrides {
+  const counts = Object.entries(pending.counts ?? {}).filter(
+    ([service, count]) => !services.some(({ name, wanted }) => name === service && wanted === count),
+  );
+  return { ...pending, counts: Object.fromEntries(counts) };
+}
+
+function isUnseen(
+  { name, wanted, instances }: ServiceStatus,
+  { counts, replaced }: PendingOverrides,
+): boolean {
+  const count = counts?.[name];
+  if (count !== undefined && count !== wanted) return true;
+  const old = replaced?.[name] ?? [];
+  return instances.some(({ id, state }) => old.includes(id) && state !== 'leaving' && state !== 'dead');
+}
+
+function isUnseenRetry({ migrations }: Status, object: AppObject, { heldSince }: PendingOverrides): boolean {
+  const since = appCondition(object, 'Stalled')?.lastTransitionTime;
+  return heldSince !== undefined && migrations.state === 'held' && since === heldSince;
+}
+
+function retried(status: AppStatus): AppStatus {
+  const { problem: _, ...rest } = status;
+  const { problem: _failure, ...migrations } = status.migrations;
+  const waits = { part: 'migrations', reason: 'are tried again' };
+  const waiting = [...status.waiting.filter(({ part }) => part !== 'migrations'), waits];
+  return { ...rest, state: 'changing', migrations: { ...migrations, state: 'unknown' }, waiting };
+}

@@ -1,0 +1,70 @@
+/** Reaches the database of an application on a cluster, through the API server. */
+import { appFromData } from '../../app/parse.ts';
+import { hasSeveralServers } from '../../app/several-servers.ts';
+import { UserError } from '../../base/errors.ts';
+import { migratorUser, serviceUser } from '../../database/accounts.ts';
+import { connectionUrl } from '../../database/connection-url.ts';
+import type { DataStamp } from '../../database/data-stamp.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { ConfigMapLease } from '../../platform/kubernetes/database/config-map-lease.ts';
+import { accountsSecret, RECORD_KEY } from '../../platform/kubernetes/objects/database-objects.ts';
+import { ANNOTATIONS, APP_LABEL, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import type { Job, Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
+import { withAgentReports } from './agent-reports.ts';
+import { readApp, type AppRef } from './app-access.ts';
+import type { ClusterApp } from './connection.ts';
+import { clusterPasswords } from './passwords.ts';
+
+export function clusterDatabase(app: ClusterApp, { interrupted }: Target): DatabaseClient {
+  const { client, ref } = app;
+  const { namespace } = ref;
+  return {
+    mayLackReasons: true,
+    withDetails: (database) => withAgentReports(database, client, namespace),
+    leaseStore: () =>
+      Promise.resolve(new ConfigMapLease({ client, namespace, name: namesOf(ref.name).database })),
+    url: (request) => urlOf(request, app),
+    passwords: () => clusterPasswords(app, interrupted),
+    writeRecord: (record, pod) => acceptOnCluster(client, ref, { record, pod }),
+  };
+}
+
+/** Returns the URL under which any pod of the cluster reaches the database. */
+async function urlOf(request: UrlRequest, { client, ref }: ClusterApp): Promise<string> {
+  const app = appFromData((await readApp(client, ref)).spec);
+  const { database } = app;
+  if (database === undefined || database.topology === 'external')
+    throw new UserError('this application has no database that Holdfast runs');
+  const isForReads = request.read === true && hasSeveralServers(database);
+  const address = {
+    host: `${namesOf(app.name).database}.${ref.namespace}.svc`,
+    port: isForReads ? PORTS.databaseReads : PORTS.database,
+    database: database.name,
+  };
+  if (request.login === undefined) return connectionUrl({ user: '', password: '', ...address });
+  const user = request.login === 'migrator' ? migratorUser : serviceUser(request.login);
+  const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name: accountsSecret(app) });
+  const password = secret?.data?.[user];
+  if (password === undefined) throw new UserError(`--login is a service or migrator, not "${request.login}"`);
+  return connectionUrl({ user, password: Buffer.from(password, 'base64').toString(), ...address });
+}
+
+/** Accepts the data of a single server as it is. */
+async function acceptOnCluster(
+  client: KubeClient,
+  { namespace, name }: AppRef,
+  { record, pod }: { readonly record: DataStamp; readonly pod: string },
+): Promise<void> {
+  // The Jobs record what was applied to the former data. The controller recreates them once the database is ready.
+  const labelSelector = `${APP_LABEL}=${name},app.kubernetes.io/name=migrations`;
+  for (const { metadata } of (await client.list<Job>(RESOURCE_TYPES.Job, { namespace, labelSelector })).items)
+    await client.remove(RESOURCE_TYPES.Job, { namespace, name: metadata.name }, { uid: metadata.uid ?? '' });
+  const data = { [RECORD_KEY]: JSON.stringify(record) };
+  await client.mergePatch(RESOURCE_TYPES.ConfigMap, { namespace, name: namesOf(name).record }, { data });
+  // The kubelet refreshes a pod's mounts when the pod changes. For a user who may not patch pods, that takes about a
+  // minute instead.
+  const metadata = { annotations: { [ANNOTATIONS.record]: record.history } };
+  await client.mergePatch(RESOURCE_TYPES.Pod, { namespace, name: pod }, { metadata }).catch(() => undefined);
+}

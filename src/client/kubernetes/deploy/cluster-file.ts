@@ -1,0 +1,76 @@
+/**
+ * Loads a `holdfast.yaml` for a cluster. Keys that work only on a machine are refused, with their position in the file.
+ */
+import { readFile } from 'node:fs/promises';
+import { relative } from 'node:path';
+import { dotenvClashes } from '../../../app/dotenv-clashes.ts';
+import { FileError, formatPath } from '../../../app/file-error.ts';
+import { loadApp } from '../../../app/load.ts';
+import type { App, ExternalDatabase, Service, ValueSource } from '../../../app/model.ts';
+import { readYaml } from '../../../app/yaml-text.ts';
+
+export interface ClusterFile {
+  readonly app: App;
+  /** The file as the user wrote it, which becomes the App's spec. */
+  readonly spec: Readonly<Record<string, unknown>>;
+  readonly folder: string;
+}
+
+/** A reason why the application cannot run on a cluster. */
+export interface ClusterProblem {
+  readonly path: readonly string[];
+  readonly message: string;
+}
+
+/** @throws UserError when there is no file, or FileError with all of its problems */
+export async function loadClusterFile(path: string | undefined, cwd: string): Promise<ClusterFile> {
+  const { app, file, folder } = await loadApp(path, cwd);
+  const yaml = readYaml(await readFile(file, 'utf8'));
+  const name = relative(cwd, file).startsWith('..') ? file : relative(cwd, file);
+  const problems = clusterProblems(app).map((problem) => ({
+    file: name,
+    ...yaml.place(problem.path, 'key'),
+    path: formatPath(problem.path),
+    message: problem.message,
+    expected: 'what a cluster can have',
+  }));
+  if (problems.length > 0) throw new FileError(problems);
+  return { app, spec: yaml.data as Readonly<Record<string, unknown>>, folder };
+}
+
+/** The image usually has a copy of the folder's `.env`. With an external database a pod gets the URL only. */
+export async function clusterDotenvClashes({ app, folder }: ClusterFile): Promise<string[]> {
+  return app.database?.topology === 'external' ? [] : dotenvClashes(app, folder);
+}
+
+/** Returns the problems in the order of the file's keys. Pure. */
+export function clusterProblems({ services, database }: App): ClusterProblem[] {
+  return [
+    ...services.flatMap(serviceProblems),
+    ...(database?.topology === 'external' ? databaseProblems(database) : []),
+  ];
+}
+
+function databaseProblems(database: ExternalDatabase): ClusterProblem[] {
+  return (['url', 'replicas'] as const).flatMap((key) => {
+    const source = database[key];
+    const message = source && sourceProblem(source);
+    return message === undefined ? [] : [{ path: ['database', key], message }];
+  });
+}
+
+function serviceProblems({ name, image, env }: Service): ClusterProblem[] {
+  const path = ['services', name];
+  const variables = Object.entries(env).flatMap(([variable, source]) => {
+    const message = sourceProblem(source);
+    return message === undefined ? [] : [{ path: [...path, 'env', variable], message }];
+  });
+  if (image !== undefined) return variables;
+  const message = 'image: missing; on a cluster instances are started from an image';
+  return [{ path, message }, ...variables];
+}
+
+function sourceProblem({ kind }: ValueSource): string | undefined {
+  if (kind !== 'from' && kind !== 'file') return undefined;
+  return `\`${kind}\` is for a machine; on a cluster put the value into a Secret and write { secret: NAME, key: KEY }`;
+}

@@ -1,0 +1,143 @@
+/** The `doctor` checks of a cluster. Each failed check comes with a remedy. */
+import { valueAt } from '../../../base/raw-value.ts';
+import { isForbidden, KubeUnreachable, parseObject } from '../../../kube/kube-error.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../../kube/kube-object.ts';
+import { appCustomResourceDefinition } from '../../../platform/kubernetes/crd/app-definition.ts';
+import { differenceOf } from '../../../platform/kubernetes/observe/difference.ts';
+import {
+  holds,
+  silentNodes,
+  type Deployment,
+  type Node,
+} from '../../../platform/kubernetes/observe/kinds.ts';
+import { clusterMismatch, describeVersions } from '../../../platform/version-mismatch.ts';
+import type { Finding } from '../../finding.ts';
+import { readVersions } from '../cluster-versions.ts';
+import { checkMetrics, checkPermissions, checkPods, checkStorage } from './application-checks.ts';
+import type { CheckInput } from './check.ts';
+import { checkControllerPlacement, checkPlacement } from './placement-checks.ts';
+
+type Check = (input: CheckInput) => Promise<Finding | undefined>;
+
+/** The oldest Kubernetes with all features that Holdfast uses: sidecar containers and the preStop sleep action. */
+const OLDEST_MINOR = 30;
+const INSTALL =
+  'helm upgrade --install holdfast charts/holdfast --namespace holdfast-system --create-namespace';
+
+/** Runs all checks. If the API server is unreachable, that is the only finding. */
+export async function checkCluster(input: CheckInput): Promise<Finding[]> {
+  const server = await checkServer(input);
+  if (!server.ok && server.remedy === undefined) return [server];
+  const found = await Promise.all(
+    Object.entries(CHECKS).map(async ([name, check]) => attempt(name, check, input)),
+  );
+  return [server, ...found.filter((finding) => finding !== undefined)];
+}
+
+const CHECKS: Readonly<Record<string, Check>> = {
+  definition: checkDefinition,
+  controller: checkController,
+  versions: checkVersions,
+  nodes: checkNodes,
+  metrics: checkMetrics,
+  'storage class': checkStorage,
+  rights: checkPermissions,
+  pods: checkPods,
+  placement: checkPlacement,
+  'controller placement': checkControllerPlacement,
+};
+
+/** A check that the user lacks permission for does not fail. */
+async function attempt(name: string, check: Check, input: CheckInput): Promise<Finding | undefined> {
+  try {
+    return await check(input);
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    return { check: name, ok: true, found: 'not known: your rights do not allow to look' };
+  }
+}
+
+async function checkServer({ client }: CheckInput): Promise<Finding> {
+  const check = 'api server';
+  try {
+    const { body } = await client.raw('GET', '/version');
+    const version = parseObject(body.toString()) ?? {};
+    const found = `${String(version['gitVersion'])} at ${client.server}`;
+    return isRecent(version)
+      ? { check, ok: true, found }
+      : { check, ok: false, found, remedy: `Kubernetes 1.${OLDEST_MINOR} or later is needed` };
+  } catch (error) {
+    if (error instanceof KubeUnreachable) return { check, ok: false, found: error.message };
+    throw error;
+  }
+}
+
+/** A vendor may write `30+`. */
+function isRecent({ major, minor }: Readonly<Record<string, unknown>>): boolean {
+  return Number(major) > 1 || Number.parseInt(String(minor), 10) >= OLDEST_MINOR;
+}
+
+async function checkDefinition({ client }: CheckInput): Promise<Finding> {
+  const wanted = appCustomResourceDefinition() as KubeObject;
+  const { name } = wanted.metadata;
+  const live = await client.get<KubeObject>(RESOURCE_TYPES.CustomResourceDefinition, { name });
+  const check = 'definition';
+  if (live === undefined) return { check, ok: false, found: 'the cluster knows no Apps', remedy: INSTALL };
+  const difference = differenceOf(valueAt(wanted, 'spec', 'versions'), valueAt(live, 'spec', 'versions'));
+  if (difference === undefined) return { check, ok: true, found: name };
+  const found = `${name} is of another version of Holdfast than this program (${difference})`;
+  return { check, ok: false, found, remedy: INSTALL };
+}
+
+/** Whether a controller is ready. It is assumed to be if the user may not list Deployments. */
+export async function hasController(client: CheckInput['client']): Promise<boolean> {
+  try {
+    return (await checkController({ client })).ok;
+  } catch (error) {
+    if (isForbidden(error)) return true;
+    throw error;
+  }
+}
+
+async function checkController({ client }: Pick<CheckInput, 'client'>): Promise<Finding> {
+  const { items } = await client.list<Deployment>(RESOURCE_TYPES.Deployment, {
+    labelSelector: 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller',
+  });
+  const [deployment] = items;
+  const check = 'controller';
+  if (deployment === undefined) return { check, ok: false, found: 'not installed', remedy: INSTALL };
+  const { name, namespace = '' } = deployment.metadata;
+  const ready = deployment.status?.readyReplicas ?? 0;
+  const found = `${name} in ${namespace}, ${ready} ready`;
+  if (ready > 0) return { check, ok: true, found };
+  return { check, ok: false, found, remedy: `kubectl describe pods --namespace ${namespace}` };
+}
+
+async function checkVersions({ client, namespace, app }: CheckInput): Promise<Finding> {
+  const versions = await readVersions(client, app && { namespace, name: app.name });
+  const mismatch = clusterMismatch(versions);
+  return { check: 'versions', ok: mismatch === undefined, found: describeVersions(versions), ...mismatch };
+}
+
+const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
+
+/** Whether an administrator has tainted the node as shut down. */
+function isOutOfService({ spec }: KubeObject & { readonly spec?: unknown }): boolean {
+  const taints = valueAt(spec, 'taints');
+  return Array.isArray(taints) && taints.some((taint) => valueAt(taint, 'key') === OUT_OF_SERVICE);
+}
+
+function takeTaintOff(node: string): string {
+  return `${node} is back, but takes no pods until you say so: kubectl taint nodes ${node} ${OUT_OF_SERVICE}-`;
+}
+
+async function checkNodes({ client }: CheckInput): Promise<Finding> {
+  const { items } = await client.list<Node>(RESOURCE_TYPES.Node);
+  const ready = items.length - silentNodes(items).size;
+  const about = { check: 'nodes', found: `${ready} of ${items.length} ready` };
+  const back = items.find((node) => holds(node, 'Ready') && isOutOfService(node));
+  if (back !== undefined) return { ...about, ok: false, remedy: takeTaintOff(back.metadata.name) };
+  if (ready >= 2) return { ...about, ok: true };
+  const remedy = 'add a node: with fewer than two, everything stops when one does';
+  return { ...about, ok: false, remedy };
+}

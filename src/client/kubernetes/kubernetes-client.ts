@@ -1,0 +1,97 @@
+/** The `AppClient` for an application on a cluster. It needs only the API server, and never reaches a pod directly. */
+import { logLineAsText } from '../../base/log.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import type { AppClient, DatabaseClient, LedgerAccess, LogLine, LogQuery, Target } from '../app-client.ts';
+import { withAgentReports } from './agent-reports.ts';
+import { ClusterControl, PACE } from './app-control.ts';
+import { warnOfOtherVersions } from './cluster-versions.ts';
+import { connectCluster, findClusterApp, type Cluster, type ClusterApp } from './connection.ts';
+import { hasController } from './doctor/cluster-checks.ts';
+import { appPods, appSelector, CONTROLLER_PODS, readPodLogs } from './logs/logs.ts';
+import { findLogSources, lastLogLines } from './logs/pod-logs.ts';
+import { withoutController } from './without-controller.ts';
+
+export async function connectKubernetes(target: Target): Promise<KubernetesClient> {
+  return new KubernetesClient(await connectCluster(target), target);
+}
+
+export class KubernetesClient implements AppClient {
+  readonly hasMigrationJob = true;
+  readonly pace = PACE;
+  readonly #cluster: Cluster;
+  readonly #target: Target;
+  #app: Promise<ClusterApp> | undefined;
+  #control: ClusterControl | undefined;
+  #versionCheck: Promise<void> | undefined;
+
+  constructor(cluster: Cluster, target: Target) {
+    this.#cluster = cluster;
+    this.#target = target;
+  }
+
+  /** Finds the App on first use, because the controller's log can be read without one. */
+  app(): Promise<ClusterApp> {
+    return (this.#app ??= findClusterApp(this.#target, this.#cluster));
+  }
+
+  async status(): Promise<AppStatus> {
+    return (await this.#appControl()).status();
+  }
+
+  async explain(question: UserQuestion): Promise<Explanation> {
+    return (await this.#appControl()).explain(question);
+  }
+
+  async scale(counts: Readonly<Record<string, number>>): Promise<AppStatus> {
+    return (await this.#appControl()).scale(counts);
+  }
+
+  async restart(service: string): Promise<AppStatus> {
+    return (await this.#appControl()).restart(service);
+  }
+
+  async migrate(): Promise<AppStatus> {
+    return (await this.#appControl()).migrate();
+  }
+
+  async inspect(): Promise<AppStatus> {
+    const app = await this.app();
+    const { client, ref } = app;
+    await (this.#versionCheck ??= warnOfOtherVersions(app, this.#target));
+    const status = await this.status();
+    if (await hasController(client))
+      return { ...status, database: await withAgentReports(status.database, client, ref.namespace) };
+    const { items: pods } = await client.list<Pod>(RESOURCE_TYPES.Pod, appSelector(ref));
+    return withoutController(status, pods);
+  }
+
+  async logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void> {
+    const pods =
+      query.about === 'controller' ? CONTROLLER_PODS : appPods((await this.app()).ref, query.about);
+    await readPodLogs(this.#cluster.client, { ...pods, query, onLine }, this.#target);
+  }
+
+  async lastLines(id: string, count: number): Promise<string[]> {
+    const { client, ref } = await this.app();
+    const { selector, wants } = appPods(ref, id);
+    const sources = (await findLogSources(client, selector)).filter(wants);
+    const lines = await Promise.all(sources.map((source) => lastLogLines(client, source, count)));
+    return lines.flat().map(({ text }) => logLineAsText(text));
+  }
+
+  async database(): Promise<DatabaseClient> {
+    return (await import('./database.ts')).clusterDatabase(await this.app(), this.#target);
+  }
+
+  async ledger(): Promise<LedgerAccess> {
+    return (await import('./ledger.ts')).clusterLedger(await this.app());
+  }
+
+  async #appControl(): Promise<ClusterControl> {
+    const app = await this.app();
+    return (this.#control ??= new ClusterControl(app));
+  }
+}

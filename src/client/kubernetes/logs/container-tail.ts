@@ -1,0 +1,70 @@
+/** Follows one container's log across restarts and broken connections. */
+import { sleep } from '../../../base/sleep.ts';
+import type { KubeClient } from '../../../kube/kube-client.ts';
+import { KubeApiError } from '../../../kube/kube-error.ts';
+import { lines } from '../../../kube/lines.ts';
+import type { LogLine } from '../../app-client.ts';
+import { logPath, stampedLine, type LogSource } from './log-source.ts';
+
+export interface TailOptions {
+  /** Returns the container's current state, or undefined once its pod is gone. */
+  readonly find: () => LogSource | undefined;
+  /** How many existing lines to start with. The default is all of them. */
+  readonly tailLines: number | undefined;
+  readonly onLine: (line: LogLine) => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** The pause before reconnecting after the log stream has ended, in ms. */
+const PAUSE = 500;
+
+export class ContainerTail {
+  readonly #client: KubeClient;
+  readonly #options: TailOptions;
+  /** The timestamp of the last line seen. It removes duplicates, because `sinceTime` has a resolution of one second. */
+  #last = '';
+
+  constructor(client: KubeClient, options: TailOptions) {
+    this.#client = client;
+    this.#options = options;
+  }
+
+  /** Follows until the pod is gone or the signal is aborted. It never rejects. */
+  async follow(signal: AbortSignal): Promise<void> {
+    const { find } = this.#options;
+    let isRead = false;
+    for (let source = find(); source !== undefined && !signal.aborted; source = find()) {
+      // A terminated container is read once more, in case it wrote something after the last read.
+      if (source.running || !isRead) await this.#read(source, signal);
+      isRead = !source.running;
+      await sleep(PAUSE, signal);
+    }
+  }
+
+  async #read(source: LogSource, signal: AbortSignal): Promise<void> {
+    const path = logPath(source, { follow: 'true', timestamps: 'true', ...this.#from() });
+    try {
+      for await (const line of lines(this.#client.stream(path, signal))) this.#tell(source.id, line);
+    } catch (error) {
+      if (!signal.aborted && !isRestarting(error)) this.#options.onError(error);
+    }
+  }
+
+  #from(): Record<string, string> {
+    const { tailLines } = this.#options;
+    if (this.#last !== '') return { sinceTime: `${this.#last.slice(0, 19)}Z` };
+    return tailLines === undefined ? {} : { tailLines: String(tailLines) };
+  }
+
+  #tell(id: string, line: string): void {
+    const { at, text } = stampedLine(line);
+    if (at !== '' && at <= this.#last) return;
+    if (at !== '') this.#last = at;
+    this.#options.onLine({ id, text });
+  }
+}
+
+/** Whether the container is being removed or has not restarted yet. */
+function isRestarting(error: unknown): boolean {
+  return error instanceof KubeApiError && (error.code === 400 || error.code === 404);
+}

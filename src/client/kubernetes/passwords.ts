@@ -1,0 +1,134 @@
+/** Rotates the database passwords of an application on a cluster, which are stored in Secrets. */
+import type { App } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
+import { UserError } from '../../base/errors.ts';
+import { migratorUser } from '../../database/accounts.ts';
+import { accountsDigest, type AccountFiles } from '../../database/agent/account-files.ts';
+import { agentStateSchema } from '../../database/agent/agent-state.ts';
+import {
+  endBefore,
+  keepsCertificate,
+  makeNext,
+  useNext,
+  type FileChanges,
+} from '../../database/agent/password-change.ts';
+import { parseConnectionUrl } from '../../database/connection-url.ts';
+import { objectPath, RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { databaseServers, namesOf, PORTS } from '../../platform/kubernetes/objects/names.ts';
+import { MIGRATOR_KEY } from '../../platform/kubernetes/objects/service-environment.ts';
+import type { Deployment, Secret } from '../../platform/kubernetes/observe/kinds.ts';
+import { untilApplied, type PasswordRotation } from '../database/password-rotation.ts';
+import { readApp } from './app-access.ts';
+import type { ClusterApp } from './connection.ts';
+
+/** The kubelet can take more than a minute to refresh a mounted Secret, in ms. */
+const FOLLOW_TIMEOUT = 180_000;
+const ANSWER_TIMEOUT = 2_000;
+const POLL_INTERVAL = 300;
+
+/** @throws UserError when the passwords are in a Secret that the user manages */
+export async function clusterPasswords(cluster: ClusterApp, signal: AbortSignal): Promise<PasswordRotation> {
+  const app = appFromData((await readApp(cluster.client, cluster.ref)).spec);
+  const own = app.database?.topology === 'external' ? undefined : app.database?.existingSecret;
+  if (own !== undefined)
+    throw new UserError(
+      `the passwords are in your Secret "${own}", so you change them there: docs/database.md describes how to do that without downtime`,
+    );
+  return new ClusterPasswords(cluster, app, signal);
+}
+
+class ClusterPasswords implements PasswordRotation {
+  readonly #cluster: ClusterApp;
+  readonly #app: App;
+  readonly #signal: AbortSignal;
+
+  constructor(cluster: ClusterApp, app: App, signal: AbortSignal) {
+    this.#cluster = cluster;
+    this.#app = app;
+    this.#signal = signal;
+  }
+
+  begin(): Promise<void> {
+    return this.#change(makeNext);
+  }
+
+  async use(): Promise<void> {
+    await this.#change(useNext);
+    const { database, urls } = namesOf(this.#app.name);
+    await this.#until(async () => {
+      const password = (await this.#read(database))[migratorUser];
+      const url = (await this.#read(urls))[MIGRATOR_KEY] ?? '';
+      return parseConnectionUrl(url).password === password ? [] : ['the controller'];
+    });
+    if (this.#app.ledger !== undefined) await this.#restartLedger();
+  }
+
+  /** The ledger's pods read their password at startup, as the services do. */
+  async #restartLedger(): Promise<void> {
+    const { client, ref } = this.#cluster;
+    const ledger = { ...ref, name: namesOf(this.#app.name).ledger };
+    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
+    const patch = { spec: { template: { metadata: { annotations } } } };
+    const { metadata } = await client.mergePatch<Deployment>(RESOURCE_TYPES.Deployment, ledger, patch);
+    await this.#until(async () => {
+      const { status = {} } = (await client.get<Deployment>(RESOURCE_TYPES.Deployment, ledger)) ?? {};
+      const { observedGeneration = 0, replicas, updatedReplicas, readyReplicas } = status;
+      const isSeen = observedGeneration >= (metadata.generation ?? 0);
+      return isSeen && replicas === updatedReplicas && replicas === readyReplicas ? [] : ['the ledger'];
+    });
+  }
+
+  end(): Promise<void> {
+    return this.#change(endBefore);
+  }
+
+  /** The certificate is changed first, so a server that reports the new accounts also has the new certificate. */
+  async #change(next: (files: AccountFiles) => FileChanges): Promise<void> {
+    const { certificate, database } = namesOf(this.#app.name);
+    for (const name of keepsCertificate(this.#app.database?.topology)
+      ? [database]
+      : [certificate, database]) {
+      const changes = Object.entries(next(await this.#read(name)));
+      if (changes.length > 0) await this.#write(name, changes);
+    }
+    const digest = accountsDigest(await this.#read(database));
+    await this.#until(async () => {
+      const servers = databaseServers(this.#app).map(async ({ pod }) =>
+        (await this.#digestOf(pod)) === digest ? [] : [pod],
+      );
+      return (await Promise.all(servers)).flat();
+    });
+  }
+
+  async #read(name: string): Promise<AccountFiles> {
+    const { client, ref } = this.#cluster;
+    const secret = await client.get<Secret>(RESOURCE_TYPES.Secret, { ...ref, name });
+    const data = Object.entries(secret?.data ?? {});
+    return Object.fromEntries(data.map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]));
+  }
+
+  async #write(name: string, changes: readonly (readonly [string, string | null])[]): Promise<void> {
+    const { client, ref } = this.#cluster;
+    const data = changes.map(([key, value]) => [key, value && Buffer.from(value).toString('base64')]);
+    await client.mergePatch(RESOURCE_TYPES.Secret, { ...ref, name }, { data: Object.fromEntries(data) });
+  }
+
+  /** Returns the digest of the accounts that a server has applied, through the API server's pod proxy. */
+  async #digestOf(pod: string): Promise<string | undefined> {
+    const { client, ref } = this.#cluster;
+    const address = { namespace: ref.namespace, name: `${pod}:${PORTS.state}` };
+    try {
+      const path = `${objectPath(RESOURCE_TYPES.Pod, address, 'proxy')}/state`;
+      const { body } = await client.raw('GET', path, { signal: AbortSignal.timeout(ANSWER_TIMEOUT) });
+      return agentStateSchema.parse(JSON.parse(body.toString())).accounts?.digest;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** @param late returns those that have not applied the change yet */
+  async #until(late: () => Promise<string[]>): Promise<void> {
+    const limit = AbortSignal.any([this.#signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
+    await untilApplied(late, limit, POLL_INTERVAL);
+  }
+}

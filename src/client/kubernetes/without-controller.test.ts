@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { AppStatus } from '../../controller/control.ts';
+import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+import { withoutController } from './without-controller.ts';
+
+const instance = (id: string): AppStatus['services'][number]['instances'][number] => ({
+  id,
+  state: 'ready',
+  pid: null,
+  address: `${id}:8080`,
+  incarnation: id,
+  since: 0,
+  failures: 0,
+  failed: false,
+});
+
+const SEEN: AppStatus = {
+  name: 'shop',
+  url: 'http://shop',
+  state: 'ready',
+  services: [{ name: 'web', stateful: false, wanted: 3, ready: 3, instances: ['a', 'b', 'c'].map(instance) }],
+  database: { topology: 'single', state: 'ready' },
+  migrations: { state: 'applied', applied: 1, pending: 0 },
+  router: { state: 'ready' },
+  waiting: [],
+};
+
+function pod(name: string, part: string, ready: boolean): Pod {
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name, labels: { 'app.kubernetes.io/name': part, 'holdfast.dev/service': part } },
+    spec: {},
+    status: { podIP: '10.0.0.9', conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
+  };
+}
+
+test('without a controller nothing is said to be ready that is not', () => {
+  const pods = [
+    pod('a', 'web', true),
+    pod('b', 'web', false),
+    pod('new', 'web', true),
+    pod('r', 'router', true),
+  ];
+  const { state, services, database, router, waiting } = withoutController(SEEN, pods);
+  assert.equal(state, 'changing');
+  assert.deepEqual([database.state, router.state], ['unknown', 'ready']);
+  assert.match(waiting[0]?.reason ?? '', /nobody looks after this application/);
+  const [web = assert.fail()] = services;
+  assert.equal(web.ready, 2);
+  assert.deepEqual(
+    web.instances.map(({ id, state: how, address }) => [id, how, address]),
+    [
+      ['a', 'ready', 'a:8080'],
+      ['b', 'unready', 'b:8080'],
+      ['new', 'ready', '10.0.0.9:8080'],
+    ],
+  );
+});

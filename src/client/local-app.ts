@@ -1,0 +1,147 @@
+/** Brings an application up on this machine: starts or upgrades its controller, and has it load the file. */
+import { dotenvClashes } from '../app/dotenv-clashes.ts';
+import { loadApp } from '../app/load.ts';
+import { OperationError } from '../base/errors.ts';
+import { pollUntil } from '../base/poll.ts';
+import type { MachineControl } from '../controller/control.ts';
+import type { NamedPhasePlan } from '../controller/plan.ts';
+import { openStateFolder } from '../platform/machine/open-state-folder.ts';
+import { refuseOrphans } from '../platform/machine/orphans.ts';
+import { controlSocket, stateFolder } from '../platform/machine/state-folder.ts';
+import type { Status } from '../platform/status.ts';
+import type { LogLine, Target } from './app-client.ts';
+import { controlClient, NotRunning, requireStillRunning, unlessGone } from './machine/control-client.ts';
+import type { LocalVersion } from './machine/local-setup.ts';
+import { followLogs, lastLines } from './machine/log-reader.ts';
+import { runningMismatch } from './machine/running-version.ts';
+import { shellValues } from './machine/shell-values.ts';
+import { startController, type StartedController } from './machine/start-controller.ts';
+
+/** The polling interval for the controller, in ms. */
+const POLL_INTERVAL = 80;
+/** How long a controller that holds the lock may take to respond, in ms. */
+const CONTROLLER_TIMEOUT = 15_000;
+/** How long a start may take on top of the file's longest `health.start`, in ms. */
+const START_GRACE = 60_000;
+
+export class LocalApp {
+  readonly pace = POLL_INTERVAL;
+  readonly setup: LocalVersion;
+  readonly #target: Target;
+
+  /** Loads the file, and warns of `.env` values that Holdfast's variables would hide. @throws UserError */
+  static async load(target: Target): Promise<LocalApp> {
+    const { app, file, folder } = await loadApp(target.app, target.cwd);
+    for (const clash of await dotenvClashes(app, folder)) target.notify(`warning: ${clash}`);
+    return new LocalApp({ app, file, folder, state: stateFolder(folder), shell: target.env }, target);
+  }
+
+  private constructor(setup: LocalVersion, target: Target) {
+    this.setup = setup;
+    this.#target = target;
+  }
+
+  /** How long it is worth waiting for the application to become ready, in ms. */
+  get startTimeout(): number {
+    return START_GRACE + Math.max(...this.setup.app.services.map(({ health }) => health.start));
+  }
+
+  get #control(): MachineControl {
+    return controlClient(controlSocket(this.setup.state));
+  }
+
+  /** Returns what `up` would do now, without changing anything. */
+  async plan(): Promise<readonly NamedPhasePlan[]> {
+    const { planApplication } = await import('./machine/locked-machine.ts');
+    const phases = await planApplication(this.setup);
+    if (phases !== undefined) return phases;
+    const mismatch = await runningMismatch(this.setup.state);
+    if (mismatch !== undefined)
+      this.#target.notify(
+        `warning: ${mismatch.found}; ${mismatch.remedy}. This plan is the running controller's, which may not know every key of the file.`,
+      );
+    return this.#control.preview(shellValues(this.setup));
+  }
+
+  /** Starts a controller in the background. Returns undefined when one is already running. */
+  async start(): Promise<StartedController | undefined> {
+    await refuseOrphans(this.setup.state);
+    await openStateFolder(this.setup.state);
+    return (await this.#isRunning()) ? undefined : startController(this.setup);
+  }
+
+  /** Has the running controller load the file, replacing it first if it runs another build of Holdfast. */
+  async apply(): Promise<void> {
+    await this.#untilRunning();
+    // A new controller has just read the file, and must not run a migration command a second time.
+    if (await this.#upgradeController()) return;
+    await this.#control.apply(shellValues(this.setup)).catch(requireStillRunning);
+  }
+
+  /** Returns undefined while a controller that was just started does not listen yet. */
+  startingStatus(): Promise<Status | undefined> {
+    return this.#control.status().catch((error: unknown) => {
+      if (error instanceof NotRunning) return undefined;
+      throw error;
+    });
+  }
+
+  /** @throws OperationError when the controller has exited */
+  status(): Promise<Status | undefined> {
+    return this.#control.status().catch(requireStillRunning);
+  }
+
+  async restartAll(): Promise<void> {
+    for (const { name } of this.setup.app.services)
+      await this.#control.restart(name).catch(requireStillRunning);
+  }
+
+  async lastLines(id: string, count: number): Promise<string[]> {
+    return (await lastLines(this.setup.state.logs, id, count)).map(({ text }) => text);
+  }
+
+  /** Calls `onLine` for the new output of every process except the controller, until `signal` is aborted. */
+  followLogs(onLine: (line: LogLine) => void, signal: AbortSignal): Promise<void> {
+    return followLogs(this.setup.state.logs, (id) => id !== 'controller', onLine, signal);
+  }
+
+  /** @returns whether this call has started the controller that runs now */
+  async #upgradeController(): Promise<boolean> {
+    const shell =
+      (await runningMismatch(this.setup.state)) &&
+      (await (
+        await import('./machine/replace-controller.ts')
+      ).stopOutdatedController(this.setup, this.#target));
+    const started = shell && (await startController({ ...this.setup, shell }));
+    if (started !== undefined) {
+      const signal = AbortSignal.any([started.gone, this.#target.interrupted]);
+      await pollUntil(() => this.startingStatus(), { interval: POLL_INTERVAL, timeout: START_GRACE, signal });
+      if (!started.gone.aborted) return true;
+      if (!started.wasTaken()) {
+        this.#target.notify(
+          'warning: the services keep running without a controller until holdfast up succeeds',
+        );
+        throw await started.why();
+      }
+    }
+    // Another `up` may be replacing the controller right now.
+    await this.#untilRunning();
+    return false;
+  }
+
+  async #untilRunning(): Promise<void> {
+    const polling = {
+      interval: POLL_INTERVAL,
+      timeout: CONTROLLER_TIMEOUT,
+      signal: this.#target.interrupted,
+    };
+    if (await pollUntil(() => this.#isRunning(), polling)) return;
+    throw new OperationError(
+      `another controller holds the application but has not responded for ${CONTROLLER_TIMEOUT / 1000} s`,
+    );
+  }
+
+  async #isRunning(): Promise<boolean> {
+    return (await this.#control.status().then(() => true, unlessGone)) ?? false;
+  }
+}

@@ -1,0 +1,41 @@
+/** Finds the database of an application on this machine, for tools that connect to it directly. */
+import type { App } from '../app/model.ts';
+import type { Environment } from '../base/environment.ts';
+import { UserError } from '../base/errors.ts';
+import { serviceUser } from '../database/accounts.ts';
+import { connectionUrl } from '../database/connection-url.ts';
+import { externalUrl } from '../platform/machine/external-database.ts';
+import { checkStateFolder } from '../platform/machine/open-state-folder.ts';
+import { stateFolder } from '../platform/machine/state-folder.ts';
+import { notRunning } from './machine/app-folder.ts';
+import { databaseEndpoint, storedPassword } from './machine/database.ts';
+
+export interface LocalDatabase {
+  /** The URL contains a password. */
+  readonly url: string;
+  /** The services' accounts, if each service has its own. */
+  readonly accounts?: readonly string[];
+}
+
+/**
+ * @param user the account to use if Holdfast runs the server
+ * @throws UserError when the application has no database, or it is not running
+ */
+export async function localDatabase(
+  app: App,
+  folder: string,
+  { user, shell }: { readonly user: string; readonly shell: Environment },
+): Promise<LocalDatabase> {
+  const { database } = app;
+  const state = stateFolder(folder);
+  if (database === undefined) throw new UserError('the application has no database');
+  if (database.topology === 'external') return { url: await externalUrl(database, { state, folder, shell }) };
+  await checkStateFolder(state);
+  const password = await storedPassword(state, user);
+  if (password === undefined) throw await notRunning({ state });
+  const { host, port } = await databaseEndpoint(state);
+  return {
+    url: connectionUrl({ user, password, host, port, database: database.name }),
+    accounts: app.services.map(({ name }) => serviceUser(name)),
+  };
+}

@@ -1,0 +1,66 @@
+/** Reaches the database of an application on this machine, through the records in its state folder. */
+import { join } from 'node:path';
+import { loadApp } from '../../app/load.ts';
+import { UserError } from '../../base/errors.ts';
+import { readIfThere, writeJson } from '../../base/files.ts';
+import { migratorUser, serviceUser } from '../../database/accounts.ts';
+import { connectionUrl } from '../../database/connection-url.ts';
+import { FileLeaseStore } from '../../database/replication/file-lease-store.ts';
+import {
+  DATABASE_PROXY,
+  isDatabaseServer,
+  type ProcessRecord,
+} from '../../platform/machine/process-record.ts';
+import { leaseFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
+import { survivors } from '../../platform/machine/survivors.ts';
+import type { DatabaseClient, Target, UrlRequest } from '../app-client.ts';
+import { notRunning, type AppFolder } from './app-folder.ts';
+
+export function machineDatabase({ state }: AppFolder, target: Target): DatabaseClient {
+  return {
+    mayLackReasons: false,
+    withDetails: (database) => Promise.resolve(database),
+    leaseStore: () => Promise.resolve(new FileLeaseStore(leaseFolder(state))),
+    url: (request) => urlOf(request, state, target),
+    passwords: async (topology) => {
+      const { MachinePasswords } = await import('./passwords.ts');
+      return new MachinePasswords({ state, topology, signal: target.interrupted });
+    },
+    writeRecord: (record) => writeJson(state.databaseRecord, record),
+  };
+}
+
+async function urlOf({ read, login }: UrlRequest, state: StateFolder, target: Target): Promise<string> {
+  const { database } = (await loadApp(target.app, target.cwd)).app;
+  if (database === undefined || database.topology === 'external')
+    throw new UserError('this application has no database that Holdfast runs');
+  const { host, port, sessionPort } = await databaseEndpoint(state);
+  const account = login === undefined ? { user: '', password: '' } : await accountOf(state, login);
+  // The proxy's record keeps its read port in the field for a process's second port.
+  return connectionUrl({
+    ...account,
+    host,
+    port: read === true ? (sessionPort ?? port) : port,
+    database: database.name,
+  });
+}
+
+async function accountOf(state: StateFolder, name: string): Promise<{ user: string; password: string }> {
+  const user = name === 'migrator' ? migratorUser : serviceUser(name);
+  const password = await storedPassword(state, user);
+  if (password !== undefined) return { user, password };
+  throw new UserError(`--login is a service or migrator, not "${name}"`);
+}
+
+export function storedPassword(state: StateFolder, user: string): Promise<string | undefined> {
+  return readIfThere(join(state.generated, 'database', user));
+}
+
+/** Returns the process that accepts writes: the proxy if there are several servers. @throws UserError when none runs */
+export async function databaseEndpoint(state: StateFolder): Promise<ProcessRecord> {
+  const records = (await survivors(state)).map(({ record }) => record);
+  const server =
+    records.find(({ id }) => id === DATABASE_PROXY) ?? records.find(({ id }) => isDatabaseServer(id));
+  if (server === undefined) throw await notRunning({ state });
+  return server;
+}

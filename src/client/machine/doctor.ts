@@ -1,0 +1,103 @@
+/** The `doctor` checks for this machine: Node, the required programs, and the application in this folder. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { dotenvClashes } from '../../app/dotenv-clashes.ts';
+import { loadApp } from '../../app/load.ts';
+import type { App } from '../../app/model.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
+import { hostAndPort } from '../../base/host-and-port.ts';
+import { version } from '../../base/own-build.ts';
+import { findProgram, PACKAGES, type Program } from '../../base/programs.ts';
+import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
+import { isFree } from '../../platform/machine/ports.ts';
+import { ROUTER } from '../../platform/machine/process-record.ts';
+import { stateFolder, type StateFolder } from '../../platform/machine/state-folder.ts';
+import { survivors } from '../../platform/machine/survivors.ts';
+import type { Target } from '../app-client.ts';
+import { dotenvFinding, type Finding } from '../finding.ts';
+import { runningMismatch } from './running-version.ts';
+
+/** How long a program may take to print its version, in ms. */
+const VERSION_TIMEOUT = 10_000;
+
+export async function machineFindings(target: Target): Promise<Finding[]> {
+  return [nodeFinding(), ...(await Promise.all(programFindings(target))), ...(await appFindings(target))];
+}
+
+/** The oldest Node that runs the package. For a checkout, `bin/holdfast.js` has switched to a newer one by now. */
+const OLDEST_NODE = 20;
+
+function nodeFinding(): Finding {
+  const { node } = process.versions;
+  const ok = Number(node.split('.')[0]) >= OLDEST_NODE;
+  return {
+    check: 'node',
+    ok,
+    found: node,
+    ...(ok ? {} : { remedy: `install Node ${OLDEST_NODE} or newer` }),
+  };
+}
+
+function programFindings(target: Target): Promise<Finding>[] {
+  const needed = [
+    ['haproxy', '-v'],
+    ['mariadbd', '--version'],
+    ['mariadb-install-db', '--help'],
+    ['flock', '--version'],
+  ] as const satisfies readonly (readonly [Program, string])[];
+  return needed.map(async ([name, argument]) => {
+    const path = findProgram(name, target.env['PATH'] ?? '');
+    if (path === undefined)
+      return { check: name, ok: false, found: 'not installed', remedy: `apt-get install ${PACKAGES[name]}` };
+    const found = name === 'mariadb-install-db' ? path : await firstLine(path, argument);
+    return { check: name, ok: true, found };
+  });
+}
+
+async function firstLine(path: string, argument: string): Promise<string> {
+  const { stdout } = await promisify(execFile)(path, [argument], { timeout: VERSION_TIMEOUT });
+  return stdout.split('\n')[0]?.trim() ?? path;
+}
+
+/** Checks the application, if there is one here. */
+async function appFindings(target: Target): Promise<Finding[]> {
+  try {
+    const { app, file, folder } = await loadApp(target.app, target.cwd);
+    const state = stateFolder(folder);
+    await checkStateFolder(state);
+    const runs = (await survivors(state)).some(({ record }) => record.id === ROUTER);
+    const clashes = (await dotenvClashes(app, folder)).map(dotenvFinding);
+    return [
+      { check: 'file', ok: true, found: file },
+      await portFinding(app, runs),
+      await versionFinding(state),
+      ...clashes,
+    ];
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    const none = target.app === undefined && error.message.includes('holdfast init');
+    return none
+      ? [{ check: 'file', ok: true, found: 'none here; write one: holdfast init' }]
+      : [{ check: 'file', ok: false, found: error.message }];
+  }
+}
+
+async function versionFinding(state: StateFolder): Promise<Finding> {
+  const check = 'versions';
+  try {
+    const mismatch = await runningMismatch(state);
+    if (mismatch === undefined) return { check, ok: true, found: `Holdfast ${version()}` };
+    return { check, ok: false, found: mismatch.found, remedy: mismatch.remedy };
+  } catch (error) {
+    return { check, ok: false, found: messageOf(error), remedy: 'holdfast logs controller' };
+  }
+}
+
+async function portFinding({ router }: App, runs: boolean): Promise<Finding> {
+  const where = hostAndPort(router.host, router.port);
+  if (router.port === 0) return { check: "router's port", ok: true, found: 'any free one' };
+  if (runs) return { check: "router's port", ok: true, found: `${where}, used by this application` };
+  const free = await isFree(router.host, router.port);
+  const remedy = free ? {} : { remedy: 'stop the program that uses it, or set router.port in the file' };
+  return { check: "router's port", ok: free, found: `${where} is ${free ? 'free' : 'in use'}`, ...remedy };
+}

@@ -1,0 +1,34 @@
+/** Reaches the ledger of an application on this machine, through the records in its state folder. */
+import { UserError } from '../../base/errors.ts';
+import { readIfThere } from '../../base/files.ts';
+import { checkpointFolder } from '../../ledger/checkpoint-folder.ts';
+import { Ledger } from '../../ledger/client/ledger.ts';
+import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
+import { ledgerFiles, ledgerUrl } from '../../platform/machine/prepared-ledger.ts';
+import { LEDGER } from '../../platform/machine/process-record.ts';
+import type { StateFolder } from '../../platform/machine/state-folder.ts';
+import { survivors } from '../../platform/machine/survivors.ts';
+import type { LedgerAccess } from '../app-client.ts';
+import { notRunning, type AppFolder } from './app-folder.ts';
+
+export function machineLedger({ state }: AppFolder): LedgerAccess {
+  const files = ledgerFiles(state);
+  return {
+    connect: async () => new Ledger({ url: await runningUrl(state) }),
+    checkpoints: () => Promise.resolve(checkpointFolder(files.checkpoints)),
+    seed: () => readIfThere(files.seed),
+  };
+}
+
+async function runningUrl(state: StateFolder): Promise<string> {
+  await checkStateFolder(state);
+  const running = await survivors(state);
+  if (running.length === 0) throw await notRunning({ state });
+  const ledger = running.find(({ record }) => record.id === LEDGER)?.record;
+  const token = await readIfThere(ledgerFiles(state).token);
+  if (ledger === undefined || token === undefined)
+    throw new UserError(
+      'no ledger runs here: holdfast.yaml needs `ledger: { store: database }`; then see holdfast status',
+    );
+  return ledgerUrl(ledger.port, token);
+}

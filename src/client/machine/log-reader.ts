@@ -1,0 +1,110 @@
+/** Reads the log files of processes on this machine, while they are being written and truncated. */
+import { open, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { UserError } from '../../base/errors.ts';
+import { isMissing } from '../../base/files.ts';
+import { sleep } from '../../base/sleep.ts';
+import { sizeOf } from '../../platform/machine/log-file.ts';
+import type { LogLine, LogQuery } from '../app-client.ts';
+
+/** The polling interval for followed files, in ms. */
+const FOLLOW_INTERVAL = 150;
+/** At most this many bytes are read from a file at once. */
+const MOST_AT_ONCE = 1_048_576;
+
+/** Returns the ids that have a log file, such as instances, `database`, `router` and `controller`. */
+export async function logIds(folder: string): Promise<string[]> {
+  const names = await readdir(folder).catch((error: unknown) => {
+    if (isMissing(error)) return [];
+    throw error;
+  });
+  return names
+    .filter((name) => name.endsWith('.log'))
+    .map((name) => name.slice(0, -'.log'.length))
+    .sort();
+}
+
+/** Returns the last `count` lines of one log. */
+export async function lastLines(folder: string, id: string, count: number): Promise<LogLine[]> {
+  const path = join(folder, `${id}.log`);
+  const size = await sizeOf(path);
+  const text = await readFrom(path, Math.max(0, size - MOST_AT_ONCE), size);
+  const lines = text.split('\n');
+  if (lines.at(-1) === '') lines.pop();
+  return lines.slice(-count).map((line) => ({ id, text: line }));
+}
+
+/** Calls `onLine` for each complete line that is written from now on to the logs that `wants` selects. */
+export async function followLogs(
+  folder: string,
+  wants: (id: string) => boolean,
+  onLine: (line: LogLine) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const seen = new Map<string, { offset: number; rest: string }>();
+  for (const id of await logIds(folder))
+    seen.set(id, { offset: await sizeOf(join(folder, `${id}.log`)), rest: '' });
+  while (!signal.aborted) {
+    for (const id of (await logIds(folder)).filter(wants)) {
+      const before = seen.get(id) ?? { offset: 0, rest: '' };
+      seen.set(id, await readOn(folder, id, before, onLine));
+    }
+    await sleep(FOLLOW_INTERVAL, signal);
+  }
+}
+
+interface Position {
+  readonly offset: number;
+  readonly rest: string;
+}
+
+async function readOn(
+  folder: string,
+  id: string,
+  before: Position,
+  onLine: (line: LogLine) => void,
+): Promise<Position> {
+  const path = join(folder, `${id}.log`);
+  const size = await sizeOf(path);
+  // A shorter file has been truncated, so its content is new and does not continue a partial line.
+  const isCut = size < before.offset;
+  if (isCut && before.rest !== '') onLine({ id, text: before.rest });
+  const { offset: from, rest: begun } = isCut ? { offset: 0, rest: '' } : before;
+  if (size === from) return { offset: from, rest: begun };
+  const to = Math.min(size, from + MOST_AT_ONCE);
+  const lines = (begun + (await readFrom(path, from, to))).split('\n');
+  const rest = lines.pop() ?? '';
+  for (const text of lines) onLine({ id, text });
+  return { offset: to, rest };
+}
+
+async function readFrom(path: string, from: number, to: number): Promise<string> {
+  if (to <= from) return '';
+  const file = await open(path);
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(to - from), 0, to - from, from);
+    return buffer.toString('utf8', 0, bytesRead);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Implements `AppClient.logs` for the log files in `folder`. */
+export async function readLogs(
+  folder: string,
+  { about, lines, follow }: LogQuery,
+  onLine: (line: LogLine) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const wants = (id: string): boolean =>
+    about === undefined
+      ? id !== 'controller'
+      : id === about || (id.startsWith(`${about}-`) && /^\d+$/.test(id.slice(about.length + 1)));
+  const ids = await logIds(folder);
+  const chosen = ids.filter(wants);
+  if (ids.length === 0) throw new UserError('nothing has run here yet; start it: holdfast up');
+  if (chosen.length === 0 && about !== undefined)
+    throw new UserError(`no output of "${about}"; there is ${ids.join(', ')}`);
+  for (const id of chosen) for (const line of await lastLines(folder, id, lines)) onLine(line);
+  if (follow) await followLogs(folder, wants, onLine, signal);
+}

@@ -1,0 +1,92 @@
+/** The `AppClient` for an application on this machine. It uses the control socket and the state folder. */
+import { UserError } from '../../base/errors.ts';
+import type { AppStatus, Detail, MachineControl } from '../../controller/control.ts';
+import { checkStateFolder } from '../../platform/machine/open-state-folder.ts';
+import { controlSocket } from '../../platform/machine/state-folder.ts';
+import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import type { AppClient, DatabaseClient, LedgerAccess, LogLine, LogQuery, Target } from '../app-client.ts';
+import { findAppFolder, notRunning, type AppFolder } from './app-folder.ts';
+import { controlClient, NotRunning, requireStillRunning } from './control-client.ts';
+import { lastLines, readLogs } from './log-reader.ts';
+import { warnOfOtherController } from './running-version.ts';
+
+export async function connectMachine(target: Target): Promise<MachineClient> {
+  const location = await findAppFolder(target);
+  await warnOfOtherController(location.state, target);
+  return new MachineClient(location, target);
+}
+
+export class MachineClient implements AppClient {
+  readonly hasMigrationJob = false;
+  readonly pace: number;
+  readonly location: AppFolder;
+  readonly #target: Target;
+  readonly #control: MachineControl;
+  #hasResponded = false;
+
+  constructor(location: AppFolder, target: Target) {
+    this.location = location;
+    this.#target = target;
+    this.#control = controlClient(controlSocket(location.state));
+    this.pace = this.#control.pace;
+  }
+
+  status(detail?: Detail): Promise<AppStatus | undefined> {
+    return this.#request((control) => control.status(detail));
+  }
+
+  explain(question: UserQuestion): Promise<Explanation> {
+    return this.#request((control) => control.explain(question));
+  }
+
+  scale(counts: Readonly<Record<string, number>>): Promise<AppStatus | undefined> {
+    return this.#request((control) => control.scale(counts));
+  }
+
+  restart(service: string): Promise<AppStatus | undefined> {
+    return this.#request((control) => control.restart(service));
+  }
+
+  migrate(): Promise<AppStatus | undefined> {
+    return this.#request((control) => control.migrate());
+  }
+
+  async inspect(): Promise<AppStatus> {
+    // For a watcher, an application that was stopped meanwhile is simply not running.
+    this.#hasResponded = false;
+    const status = await this.status('full');
+    if (status === undefined) throw new UserError('the application is still starting; try again in a moment');
+    return status;
+  }
+
+  async logs(query: LogQuery, onLine: (line: LogLine) => void): Promise<void> {
+    const { state } = this.location;
+    await checkStateFolder(state);
+    await readLogs(state.logs, query, onLine, this.#target.interrupted);
+  }
+
+  async lastLines(id: string, count: number): Promise<string[]> {
+    return (await lastLines(this.location.state.logs, id, count)).map(({ text }) => text);
+  }
+
+  async database(): Promise<DatabaseClient> {
+    return (await import('./database.ts')).machineDatabase(this.location, this.#target);
+  }
+
+  async ledger(): Promise<LedgerAccess> {
+    return (await import('./ledger.ts')).machineLedger(this.location);
+  }
+
+  /** A missing controller is the user's to fix before the first response, and a failure after it. */
+  async #request<Result>(send: (control: MachineControl) => Promise<Result>): Promise<Result> {
+    if (this.#hasResponded) return send(this.#control).catch(requireStillRunning);
+    await checkStateFolder(this.location.state);
+    try {
+      const result = await send(this.#control);
+      this.#hasResponded = true;
+      return result;
+    } catch (error) {
+      throw error instanceof NotRunning ? await notRunning(this.location) : error;
+    }
+  }
+}

@@ -1,0 +1,95 @@
+/** Rotates the database passwords of an application on this machine, which are stored in the state folder. */
+import { readdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { writeFileSafely } from '../../base/files.ts';
+import { adminUser } from '../../database/accounts.ts';
+import { BEFORE, NEXT, type AccountFiles } from '../../database/agent/account-files.ts';
+import {
+  endBefore,
+  keepsCertificate,
+  makeNext,
+  useNext,
+  type FileChanges,
+} from '../../database/agent/password-change.ts';
+import { connectionUrl } from '../../database/connection-url.ts';
+import { GROUP_CERTIFICATE } from '../../database/galera/group-certificate.ts';
+import { probeDatabase, type DatabaseAnswer } from '../../database/probe.ts';
+import { isDatabaseServer } from '../../platform/machine/process-record.ts';
+import type { StateFolder } from '../../platform/machine/state-folder.ts';
+import { survivors } from '../../platform/machine/survivors.ts';
+import { untilApplied, type PasswordRotation } from '../database/password-rotation.ts';
+
+/** How long the servers may take to apply a step, and one server to respond, in ms. */
+const FOLLOW_TIMEOUT = 60_000;
+const ANSWER_TIMEOUT = 2_000;
+const POLL_INTERVAL = 100;
+
+export interface MachinePasswordsOptions {
+  readonly state: StateFolder;
+  readonly topology: string;
+  readonly signal: AbortSignal;
+}
+
+export class MachinePasswords implements PasswordRotation {
+  readonly #options: MachinePasswordsOptions;
+
+  constructor(options: MachinePasswordsOptions) {
+    this.#options = options;
+  }
+
+  async begin(): Promise<void> {
+    await this.#write(makeNext(await this.#files()));
+    const next = (await this.#files())[NEXT + adminUser];
+    if (next !== undefined) await this.#everyServer(({ answers }) => answers, next);
+  }
+
+  async use(): Promise<void> {
+    await this.#write(useNext(await this.#files()));
+  }
+
+  async end(): Promise<void> {
+    const before = (await this.#files())[BEFORE + adminUser];
+    await this.#write(endBefore(await this.#files()));
+    if (before !== undefined) await this.#everyServer((answer) => !answer.answers && answer.refused, before);
+  }
+
+  get #folder(): string {
+    return join(this.#options.state.generated, 'database');
+  }
+
+  async #files(): Promise<AccountFiles> {
+    const { topology } = this.#options;
+    const all = await readdir(this.#folder);
+    const names = all.filter((name) => !(keepsCertificate(topology) && name === GROUP_CERTIFICATE));
+    const read = async (name: string): Promise<[string, string]> => [
+      name,
+      await readFile(join(this.#folder, name), 'utf8'),
+    ];
+    return Object.fromEntries(await Promise.all(names.map(read)));
+  }
+
+  async #write(changes: FileChanges): Promise<void> {
+    for (const [name, value] of Object.entries(changes))
+      await (value === null
+        ? rm(join(this.#folder, name), { force: true })
+        : writeFileSafely(join(this.#folder, name), value));
+  }
+
+  /** Logs in as the administrator, whose password is the last one that a server changes. */
+  async #everyServer(isSo: (answer: DatabaseAnswer) => boolean, password: string): Promise<void> {
+    const limit = AbortSignal.any([this.#options.signal, AbortSignal.timeout(FOLLOW_TIMEOUT)]);
+    const lateServers = async (): Promise<string[]> => {
+      const records = (await survivors(this.#options.state)).map(({ record }) => record);
+      const late = await Promise.all(
+        records
+          .filter(({ id }) => isDatabaseServer(id))
+          .map(async ({ id, host, port }) => {
+            const url = connectionUrl({ user: adminUser, password, host, port });
+            return isSo(await probeDatabase(url, ANSWER_TIMEOUT, limit)) ? [] : [id];
+          }),
+      );
+      return late.flat();
+    };
+    await untilApplied(lateServers, limit, POLL_INTERVAL);
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * Stops a controller that runs different code from this CLI, so that `up` can start a new one. It is sent SIGKILL,
+ * because any other signal makes it stop the whole application, and it is designed to be killed at any moment
+ * (docs/decisions/0060-upgrade-by-up.md).
+ */
+import { OperationError, UserError } from '../../base/errors.ts';
+import { lockFile } from '../../base/file-lock.ts';
+import { isAlive } from '../../base/process-identity.ts';
+import { sleep } from '../../base/sleep.ts';
+import { holderOf, type StartedProcess } from '../../platform/machine/lock-holder.ts';
+import { MIGRATIONS } from '../../platform/machine/migration-command.ts';
+import { controlSocket } from '../../platform/machine/state-folder.ts';
+import { inheritedShell, requireStartable } from '../../platform/machine/successor.ts';
+import { survivors } from '../../platform/machine/survivors.ts';
+import type { ControllerMismatch } from '../../platform/version-mismatch.ts';
+import type { Target } from '../app-client.ts';
+import { controlClient, unlessGone } from './control-client.ts';
+import type { LocalVersion } from './local-setup.ts';
+import { runningMismatch } from './running-version.ts';
+import { shellValues } from './shell-values.ts';
+
+/** How long to wait for migrations in progress, and how often to poll them, in ms. */
+const MIGRATIONS_TIMEOUT = 60_000;
+const POLL = 200;
+/** How long the kernel may take to release the lock of a killed process, in seconds. */
+const RELEASE_TIMEOUT = 10;
+
+/**
+ * @returns the environment for the new controller, or undefined when another `up` has replaced the old one meanwhile
+ * @throws UserError or OperationError, with the old controller still running
+ */
+export async function stopOutdatedController(
+  setup: LocalVersion,
+  target: Target,
+): Promise<Record<string, string> | undefined> {
+  const { app, state } = setup;
+  // The process is identified before its version is requested, so a successor that another `up` has started is never
+  // killed.
+  const old = holderOf(state.lock);
+  const mismatch = await runningMismatch(state);
+  if (mismatch === undefined) return undefined;
+  if (old === undefined)
+    throw new OperationError(
+      `${mismatch.found}. Its process can't be seen from here, so it was not replaced.`,
+    );
+  requireReplaceable(old, mismatch);
+  const shell = { ...(await inheritedShell(old, setup)), ...shellValues(setup) };
+  await requireStartable(app, { ...setup, shell });
+  await untilNoMigration(setup, mismatch, target);
+  if (!isAlive(old)) return undefined;
+  const terminal = old.command.includes('controller')
+    ? ''
+    : ' It ran in a terminal; the new one runs in the background (holdfast logs -f, holdfast down).';
+  target.notify(
+    `Replacing the controller (pid ${old.pid}): ${mismatch.found}. Services keep running.${terminal}`,
+  );
+  kill(old);
+  const lock = await lockFile({
+    path: state.lock,
+    searchPath: shell['PATH'] ?? '',
+    waitSeconds: RELEASE_TIMEOUT,
+  });
+  await lock?.close();
+  if (isAlive(old)) throw new OperationError(`the old controller (pid ${old.pid}) did not stop`);
+  return shell;
+}
+
+function kill(old: StartedProcess): void {
+  try {
+    process.kill(old.pid, 'SIGKILL');
+  } catch (error) {
+    if (isAlive(old)) throw error;
+  }
+}
+
+function requireReplaceable(
+  { pid, env }: StartedProcess,
+  { found, remedy, isNewer }: ControllerMismatch,
+): void {
+  if (isNewer)
+    throw new UserError(
+      `${found}. up does not replace a newer controller: ${remedy}. To downgrade, run kill -KILL ${pid}, then holdfast up.`,
+    );
+  // By default systemd stops every process of a unit when its main process dies.
+  if (env['SYSTEMD_EXEC_PID'] === String(pid))
+    throw new UserError(
+      `${found}. The controller is the main process of a systemd unit, which would stop the whole application with it. ` +
+        `Give the unit KillMode=process and Restart=always, reload systemd, and run kill -KILL ${pid}.`,
+    );
+}
+
+/**
+ * SQL migrations run inside the controller, and an interrupted statement may need manual repair. A migration command
+ * survives the controller.
+ */
+async function untilNoMigration(
+  { state }: LocalVersion,
+  { found }: ControllerMismatch,
+  target: Target,
+): Promise<void> {
+  const client = controlClient(controlSocket(state));
+  const limit = AbortSignal.any([AbortSignal.timeout(MIGRATIONS_TIMEOUT), target.interrupted]);
+  for (let isFirst = true; !limit.aborted; isFirst = false) {
+    const { migrations } = (await client.status().catch(unlessGone)) ?? {};
+    if (![migrations?.state, migrations?.contract?.state].includes('running')) return;
+    if ((await survivors(state)).some(({ record }) => record.id === MIGRATIONS)) return;
+    if (isFirst) target.notify('Waiting for the old controller to finish its migrations.');
+    await sleep(POLL);
+  }
+  throw new OperationError(
+    `${found}. It was not replaced; run holdfast up again when its migrations have finished.`,
+  );
+}

@@ -1,0 +1,25 @@
+/**
+ * Finds the variables that the file takes from the shell. A command sends them to the controller, whose environment may
+ * differ. Pure.
+ */
+import type { App } from '../../app/model.ts';
+
+export function shellVariables(app: App): string[] {
+  const sources = [
+    ...app.services.flatMap((service) => Object.values(service.env)),
+    ...(app.database?.topology === 'external' ? [app.database.url, app.database.replicas] : []),
+  ];
+  return [...new Set(sources.flatMap((source) => (source?.kind === 'from' ? [source.variable] : [])))];
+}
+
+export function shellValues({
+  app,
+  shell,
+}: {
+  readonly app: App;
+  readonly shell: Readonly<Record<string, string | undefined>>;
+}): Record<string, string> {
+  return Object.fromEntries(
+    shellVariables(app).flatMap((name) => (shell[name] === undefined ? [] : [[name, shell[name]]])),
+  );
+}

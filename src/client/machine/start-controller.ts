@@ -1,0 +1,55 @@
+/** Starts the controller of an application as a background process. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { open } from 'node:fs/promises';
+import { EXIT_USER, OperationError, UserError } from '../../base/errors.ts';
+import { ownProgram } from '../../base/own-program.ts';
+import { ControllerLost } from './control-client.ts';
+import { EXIT_TAKEN, type LocalSetup } from './local-setup.ts';
+
+/** Without this bound V8 grows the young generation to 50 MB, although a controller allocates little. */
+const CONTROLLER_FLAGS = ['--max-semi-space-size=2'];
+
+export interface StartedController {
+  /** Aborted when the process has exited. */
+  readonly gone: AbortSignal;
+  /** Whether it exited because another controller holds the lock. */
+  wasTaken(): boolean;
+  /** Returns the error that it exited with, read from its log. */
+  why(): Promise<Error>;
+}
+
+export async function startController(setup: LocalSetup): Promise<StartedController> {
+  const log = await open(setup.state.controllerLog, 'a', 0o600);
+  const { size } = await log.stat();
+  const child = spawn(
+    process.execPath,
+    [...CONTROLLER_FLAGS, ownProgram, 'controller', '--app', setup.file],
+    {
+      cwd: setup.folder,
+      detached: true,
+      stdio: ['ignore', log.fd, log.fd],
+      env: setup.shell,
+    },
+  );
+  const spawned = once(child, 'spawn');
+  const gone = new AbortController();
+  child.once('exit', () => gone.abort());
+  await spawned;
+  await log.close();
+  child.unref();
+  const why = async (): Promise<Error> => {
+    if (child.signalCode !== null) return new ControllerLost();
+    const file = await open(setup.state.controllerLog);
+    try {
+      const text = (await file.readFile('utf8')).slice(size).trim();
+      const words = text === '' ? 'the controller exited immediately' : text;
+      return child.exitCode === EXIT_USER
+        ? new UserError(words.replace(/^holdfast: /, ''))
+        : new OperationError(words);
+    } finally {
+      await file.close();
+    }
+  };
+  return { gone: gone.signal, wasTaken: () => child.exitCode === EXIT_TAKEN, why };
+}

@@ -1,0 +1,72 @@
+/** Derives from a status how far each component and service is, and whether waiting longer makes sense. Pure. */
+import type { AppStatus } from '../controller/control.ts';
+import { componentsOf, isFailedState, type Component } from '../platform/components.ts';
+import type { ServiceStatus } from '../platform/status.ts';
+
+export interface PartReadiness {
+  readonly name: string;
+  readonly done: boolean;
+  readonly failed: boolean;
+  /** Where it listens once it is done, and otherwise what it waits for. */
+  readonly text: string;
+}
+
+/** Returns the components and services in the order in which they become ready. */
+export function readinessOfParts(status: AppStatus): PartReadiness[] {
+  const components = (followsServices: boolean): PartReadiness[] =>
+    componentsOf(status)
+      .filter((component) => component.followsServices === followsServices)
+      .map((component) => componentReadiness(component, status));
+  return [
+    ...components(false),
+    ...status.services.map((service) => serviceReadiness(service, status)),
+    ...components(true),
+  ];
+}
+
+function componentReadiness(
+  { name, state, isReady, whenReady }: Component,
+  { waiting }: AppStatus,
+): PartReadiness {
+  const text = isReady ? whenReady : (waiting.find(({ part }) => part === name)?.reason ?? state);
+  return { name, done: isReady, failed: isFailedState(state), text };
+}
+
+function serviceReadiness(service: ServiceStatus, status: AppStatus): PartReadiness {
+  const { name, wanted, instances, copies } = service;
+  const waits = status.waiting.filter(({ part }) => part === name || part.startsWith(`${name}-`));
+  const ready = instances.filter(({ state }) => state === 'ready');
+  const addresses = ready.map(({ id, address }) => `${id} ${address}`.trimEnd()).join(', ');
+  const areAllUnresponsive = ready.length > 0 && copies?.silent.length === ready.length;
+  return {
+    name,
+    done: wanted > 0 && waits.length === 0 && service.ready >= wanted,
+    failed: hasFailedInstance(service) || (status.state === 'failing' && areAllUnresponsive),
+    text: waits.length === 0 && service.ready > 0 ? addresses : describeWaits(waits),
+  };
+}
+
+function hasFailedInstance({ instances }: ServiceStatus): boolean {
+  return instances.some(({ failed, state }) => failed && state !== 'ready');
+}
+
+function describeWaits(waits: AppStatus['waiting']): string {
+  return waits.map(({ reason }) => reason).join('; ') || 'waiting';
+}
+
+/**
+ * Whether further waiting is unlikely to help: everything is ready, or each component is either done or failing, or
+ * something has failed that all services depend on.
+ * @param services limits the check to these
+ */
+export function isDecided(status: AppStatus, services?: readonly string[]): boolean {
+  if (status.state !== 'failing') return status.state === 'ready';
+  if (status.problem !== undefined && services === undefined) return true;
+  const parts = readinessOfParts(status).filter(
+    ({ name }) => services === undefined || services.includes(name),
+  );
+  const runs = status.services.some((s) => services?.includes(s.name) === true && s.instances.length > 0);
+  const held = status.migrations.state === 'held' && !runs;
+  const blocked = status.database.state === 'failed' || held;
+  return blocked || parts.every((part) => part.done || part.failed);
+}

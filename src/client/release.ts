@@ -1,0 +1,79 @@
+/** Changes the version of an application on a cluster without its file. */
+import { UserError } from '../base/errors.ts';
+import { RESOURCE_TYPES } from '../kube/kube-object.ts';
+import { historyOf } from '../platform/kubernetes/memory-store.ts';
+import { namesOf } from '../platform/kubernetes/objects/names.ts';
+import type { AppObject, ConfigMap } from '../platform/kubernetes/observe/kinds.ts';
+import type { Target } from './app-client.ts';
+import { onPlatform } from './connect.ts';
+import { changeApp } from './kubernetes/app-access.ts';
+import { findClusterApp, type ClusterApp } from './kubernetes/connection.ts';
+import { differences, mayShowOfSpec } from './kubernetes/deploy/differences.ts';
+import { releaseBefore, rollbackBlocker, withImages } from './kubernetes/deploy/releases.ts';
+import { rolloutOf, type Rollout } from './rollout.ts';
+
+/** @param images the new images by service, or for `migrations` */
+export async function releaseImages(
+  target: Target,
+  images: Readonly<Record<string, string>>,
+): Promise<Rollout> {
+  const app = await clusterApp(target, 'change `run` or the code');
+  return changeSpec(app, (spec) => withImages(spec, images), target);
+}
+
+/** Restores the spec that was ready before the current one. @throws UserError when there is none, or it can no longer run */
+export async function rollBack(target: Target): Promise<Rollout> {
+  const app = await clusterApp(target, 'change the file back');
+  const { client, ref } = app;
+  const history = historyOf(
+    await client.get<ConfigMap>(RESOURCE_TYPES.ConfigMap, { ...ref, name: namesOf(ref.name).memory }),
+  );
+  const previous = (spec: unknown, status: unknown): unknown => {
+    const past = releaseBefore(history, spec);
+    if (past === undefined)
+      throw new UserError(`no earlier release of ${ref.name} was ready, so there is nothing to go back to`);
+    const blocker = rollbackBlocker(past.spec, { spec, status });
+    if (blocker !== undefined) throw new UserError(blocker);
+    target.notify(`Rolling back to the release that was ready at ${past.at}`);
+    return past.spec;
+  };
+  return changeSpec(app, previous, target);
+}
+
+/** @param alternative what to do instead on a machine, which has no images or release history */
+function clusterApp(target: Target, alternative: string): Promise<ClusterApp> {
+  return onPlatform(target, {
+    machine: () => {
+      throw new UserError(
+        `on this machine ${alternative}, then: holdfast up. For a cluster name its context: --context NAME, or --context .`,
+      );
+    },
+    cluster: () => findClusterApp(target),
+  });
+}
+
+async function changeSpec(
+  app: ClusterApp,
+  next: (spec: unknown, status: unknown) => unknown,
+  target: Target,
+): Promise<Rollout> {
+  let old: unknown;
+  const object = await changeApp(app.client, app.ref, (found) => {
+    old = found.spec;
+    const spec = next(found.spec, found.status);
+    return differences(found.spec, spec, mayShowOfSpec).length === 0 ? undefined : { spec };
+  });
+  for (const { path, before = 'nothing', after = 'nothing' } of differences(old, object.spec, mayShowOfSpec))
+    target.notify(`${path}: ${before} -> ${after}`);
+  warnOfHelm(object, target);
+  return rolloutOf(app, object);
+}
+
+/** Helm knows only its own values, so its next upgrade would undo this change. */
+function warnOfHelm({ metadata }: AppObject, { notify }: Target): void {
+  if (metadata.labels?.['app.kubernetes.io/managed-by'] !== 'Helm') return;
+  const release = metadata.annotations?.['meta.helm.sh/release-name'] ?? metadata.name;
+  notify(
+    `It belongs to the Helm release ${release}: change its values too, or the next helm upgrade undoes this.`,
+  );
+}

@@ -1,0 +1,29 @@
+/** A change to an App that the controller has yet to roll out. */
+import type { AppStatus } from '../controller/control.ts';
+import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
+import { ClusterControl } from './kubernetes/app-control.ts';
+import type { ClusterApp } from './kubernetes/connection.ts';
+
+export interface Rollout {
+  readonly name: string;
+  readonly generation: number;
+  /** The polling interval for `status`, in ms. */
+  readonly pace: number;
+  /** Returns undefined until the controller has observed this generation. */
+  status(): Promise<AppStatus | undefined>;
+}
+
+/** @param object the App as it was written */
+export function rolloutOf(app: ClusterApp, object: AppObject): Rollout {
+  const { generation = 1 } = object.metadata;
+  const control = new ClusterControl(app);
+  return {
+    name: app.ref.name,
+    generation,
+    pace: control.pace,
+    async status() {
+      const observed = await control.observe();
+      return observed.generation < generation ? undefined : observed.status;
+    },
+  };
+}

@@ -1,0 +1,70 @@
+/** Waits for an App to become ready. It needs permission to get that one App, and nothing else. */
+import { OperationError } from '../base/errors.ts';
+import { pollUntil } from '../base/poll.ts';
+import type { KubeClient } from '../kube/kube-client.ts';
+import { isForbidden, KubeUnreachable } from '../kube/kube-error.ts';
+import { RESOURCE_TYPES } from '../kube/kube-object.ts';
+import type { AppObject } from '../platform/kubernetes/observe/kinds.ts';
+import { readinessOf, type Readiness } from '../platform/kubernetes/observe/readiness.ts';
+import type { Target } from './app-client.ts';
+import { onPlatform } from './connect.ts';
+import { requireAppType, type AppRef } from './kubernetes/app-access.ts';
+import { connectCluster, connectFromPod } from './kubernetes/connection.ts';
+
+/** The polling interval, in ms. */
+const PACE = 500;
+
+/** A new RBAC binding takes up to this many ms to reach every API server. */
+const RBAC_DELAY = 60_000;
+
+interface Deadlines {
+  readonly quit: AbortSignal;
+  /** Aborted once a denied request can no longer be blamed on RBAC propagation. */
+  readonly rbacSettled: AbortSignal;
+}
+
+async function readiness(
+  client: KubeClient,
+  ref: AppRef,
+  { quit, rbacSettled }: Deadlines,
+): Promise<Readiness> {
+  try {
+    const object = await client.get<AppObject>(RESOURCE_TYPES.App, ref, quit).catch(requireAppType);
+    if (object !== undefined) return readinessOf(object);
+    return { state: 'waiting', message: `there is no App ${ref.name} in ${ref.namespace} yet` };
+  } catch (error) {
+    if (quit.aborted) return { state: 'waiting', message: 'its App was being read' };
+    const mayPass = error instanceof KubeUnreachable || (isForbidden(error) && !rbacSettled.aborted);
+    if (mayPass) return { state: 'waiting', message: error.message };
+    throw error;
+  }
+}
+
+/**
+ * Without a context it uses the service account of the pod that it runs in.
+ *
+ * @param onChange receives each new reason why the App is not ready
+ * @returns undefined when the App is ready, or the last reason when `quit` is aborted first
+ * @throws OperationError when the App has stalled
+ */
+export async function waitForApp(
+  target: Target,
+  name: string,
+  { quit, onChange }: { readonly quit: AbortSignal; readonly onChange: (reason: string) => void },
+): Promise<string | undefined> {
+  const { client, namespace } = await onPlatform(target, {
+    machine: () => connectFromPod(target),
+    cluster: () => connectCluster(target),
+  });
+  const deadlines = { quit, rbacSettled: AbortSignal.timeout(RBAC_DELAY) };
+  let reason = '';
+  const isReady = async (): Promise<boolean> => {
+    const { state, message } = await readiness(client, { namespace, name }, deadlines);
+    if (state === 'ready') return true;
+    if (state === 'stalled') throw new OperationError(message);
+    if (message !== reason) onChange(message);
+    reason = message;
+    return false;
+  };
+  return (await pollUntil(isReady, { interval: PACE, signal: quit })) ? undefined : reason;
+}

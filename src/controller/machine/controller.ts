@@ -1,0 +1,211 @@
+/**
+ * The reconcile loop on a machine: it observes, plans, and starts the steps that are due. A reconciliation depends only
+ * on what it observes, so the controller can be killed and restarted at any moment. The settings and the platform store
+ * everything that the next controller needs.
+ */
+import type { App } from '../../app/model.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
+import type { Observation } from '../../platform/observation.ts';
+import {
+  PreparationOutdated,
+  type Platform,
+  type Prepared,
+  type SettingsStore,
+} from '../../platform/platform.ts';
+import type { Status } from '../../platform/status.ts';
+import {
+  describeStep,
+  partOf,
+  type AdmitStep,
+  type MachineStep,
+  type ScaleStep,
+} from '../../platform/step.ts';
+import type { Explanation, UserQuestion } from '../../routing/explain.ts';
+import type { TableChange } from '../../routing/table-history.ts';
+import { downgradeBlocker } from '../contract.ts';
+import { LoadScaling } from '../load-scaling.ts';
+import { observeAndPlan } from '../observe-and-plan.ts';
+import { isSettled, MACHINE_PHASES, type NamedPhasePlan } from '../plan.ts';
+import { statusOf, withStickySessions } from '../status.ts';
+import { DesiredStore, type MachineDesired } from './desired-store.ts';
+import { changesBetween, type ControllerEvent } from './events.ts';
+import { explainOnMachine } from './explain.ts';
+import { firstSteps } from './first-steps.ts';
+import { Pause } from './pause.ts';
+import { RunningSteps } from './running-steps.ts';
+import { withUsers } from './user-counts.ts';
+
+/** The longest pause between two reconciliations, during a change and at rest, in ms. */
+const BUSY_INTERVAL = 100;
+const IDLE_INTERVAL = 2_000;
+/** How long the loop stays fast after the last event, in ms. */
+const BUSY_FOR = 5_000;
+
+export class Controller<P extends Prepared> {
+  readonly wishes: DesiredStore<P>;
+  readonly #platform: Platform<P>;
+  readonly #listeners = new Set<(event: ControllerEvent) => void>();
+  readonly #pause = new Pause();
+  readonly #scaling = new LoadScaling();
+  readonly #atWork = new RunningSteps({
+    failed: (part, error) => this.#failed(part, error),
+    ended: () => this.#pause.end(),
+  });
+  #observed: Observation | undefined;
+  #phases: readonly NamedPhasePlan<AdmitStep | MachineStep>[] = [];
+  #lastChange = 0;
+  #roundWaiters: (() => void)[] = [];
+
+  constructor(platform: Platform<P>, store: SettingsStore) {
+    this.#platform = platform;
+    this.wishes = new DesiredStore(platform, store, () => this.#pause.end());
+  }
+
+  /**
+   * Sets the desired version.
+   * @throws UserError when it is not acceptable, in which case nothing changes
+   */
+  async want(app: App): Promise<void> {
+    await this.wishes.want(app, (wanted) => {
+      const [desired, observed] = [this.wishes.desired, this.#observed];
+      const closed = desired && observed && downgradeBlocker(wanted, { desired, observed });
+      if (closed !== undefined) throw new UserError(closed);
+    });
+  }
+
+  /**
+   * Explains which instance owns a user.
+   * @throws UserError for a stateless service
+   */
+  async explain(question: UserQuestion): Promise<Explanation> {
+    const { app } = this.wishes;
+    return explainOnMachine(question, { app, platform: this.#platform, observed: this.#observed });
+  }
+
+  status(): Status | undefined {
+    const { desired } = this.wishes;
+    if (desired === undefined || this.#observed === undefined) return undefined;
+    const tables = this.#platform.tables();
+    const atWork = this.#atWork.parts.some((part) => part !== 'contract');
+    const history = (service: string): readonly TableChange[] => this.#platform.history(service);
+    return statusOf({ desired, observed: this.#observed, phases: this.#phases, tables, history, atWork });
+  }
+
+  /** Returns the status with sticky session counts. This is slower, because the router reads its whole stick table. */
+  async fullStatus(): Promise<Status | undefined> {
+    const status = this.status();
+    if (status?.router.state !== 'ready') return status;
+    const pinned = status.services.filter(({ stateful, copies }) => stateful && copies === undefined);
+    const counts = pinned.map(async ({ name }) => [name, await this.#usersOf(name)] as const);
+    return withStickySessions(status, Object.fromEntries(await Promise.all(counts)));
+  }
+
+  /** Returns the sticky sessions by instance, or nothing while the router does not respond. */
+  async #usersOf(service: string): Promise<Readonly<Record<string, number>>> {
+    return this.#platform.pinsOf(service).catch(() => ({}));
+  }
+
+  onEvent(listener: (event: ControllerEvent) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Returns the first steps that this version would need, without carrying them out. */
+  async preview(app: App): Promise<readonly NamedPhasePlan[]> {
+    const desired = this.wishes.desiredWith(await this.wishes.prepare(app));
+    // Observing for another version would disturb a running controller, so its last observation is used.
+    const observed = this.#observed ?? (await this.#platform.observe(desired.wanted, desired.inForce));
+    return firstSteps({ desired, observed, tables: this.#platform.tables() });
+  }
+
+  /**
+   * Resolves once a reconciliation that starts after this call has planned, so that `status` reflects the last change.
+   */
+  async nextRound(): Promise<void> {
+    const done = new Promise<void>((resolve) => this.#roundWaiters.push(resolve));
+    this.#pause.end();
+    await done;
+  }
+
+  /** Reconciles until `signal` is aborted, and then waits for the steps in progress. */
+  async run(signal: AbortSignal): Promise<void> {
+    const wakeUp = (): void => this.#pause.end();
+    const forget = this.#platform.onChange(wakeUp);
+    signal.addEventListener('abort', wakeUp, { once: true });
+    try {
+      while (!signal.aborted) {
+        await this.#round();
+        await this.#pause.take(this.#isBusy() ? BUSY_INTERVAL : IDLE_INTERVAL);
+      }
+      await this.#atWork.rest();
+    } finally {
+      forget();
+    }
+  }
+
+  async #round(): Promise<void> {
+    const waiters = this.#roundWaiters.splice(0);
+    this.#atWork.observe();
+    try {
+      // The desired state can change during the reconciliation. Steps must use the one that they were planned for.
+      const { desired } = this.wishes;
+      if (desired !== undefined) await this.#planAndBegin(desired);
+    } catch (error) {
+      this.#emit('application', 'problem', messageOf(error));
+    }
+    for (const resolve of waiters) resolve();
+  }
+
+  async #planAndBegin(desired: MachineDesired<P>): Promise<void> {
+    const platform: Pick<Platform<P>, 'observe' | 'tables'> = {
+      observe: async (wanted, inForce) =>
+        withUsers(await this.#platform.observe(wanted, inForce), desired, (service) =>
+          this.#usersOf(service),
+        ),
+      tables: () => this.#platform.tables(),
+    };
+    const round = await observeAndPlan(desired, { platform, phases: MACHINE_PHASES, scaling: this.#scaling });
+    for (const event of changesBetween(this.#observed, round.observed)) this.#tell(event);
+    this.#observed = round.observed;
+    this.#phases = round.phases;
+    for (const step of round.steps)
+      if (step.kind === 'scale-service') this.#scale(step);
+      else this.#begin(step, desired);
+  }
+
+  /** The reconciliation does not wait for this, because it may be queued behind the slow preparation of a new file. */
+  #scale(step: ScaleStep): void {
+    const { service, count } = step;
+    this.#emit(service, 'step', describeStep(step));
+    void this.wishes.scale({ [service]: count }).catch((error: unknown) => this.#failed(service, error));
+  }
+
+  /** Starts a step, unless the same component has one in progress or has just failed one. */
+  #begin(step: AdmitStep | MachineStep, { wanted, inForce }: MachineDesired<P>): void {
+    const part = partOf(step);
+    if (!this.#atWork.mayBegin(part)) return;
+    this.#emit(part, 'step', describeStep(step));
+    this.#atWork.begin(part, () =>
+      step.kind === 'admit' ? this.wishes.admit(wanted) : this.#platform.apply(step, wanted, inForce),
+    );
+  }
+
+  async #failed(part: string, error: unknown): Promise<void> {
+    this.#emit(part, 'problem', messageOf(error));
+    if (!(error instanceof PreparationOutdated)) return;
+    await this.wishes.renew().catch((cause: unknown) => this.#emit(part, 'problem', messageOf(cause)));
+  }
+
+  #emit(part: string, kind: ControllerEvent['kind'], text: string): void {
+    this.#tell({ at: Date.now(), part, kind, text });
+  }
+
+  #tell(event: ControllerEvent): void {
+    this.#lastChange = event.at;
+    for (const listener of this.#listeners) listener(event);
+  }
+
+  #isBusy(): boolean {
+    return !isSettled(this.#phases) && Date.now() - this.#lastChange < BUSY_FOR;
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * Holds the desired version, the active version and the overrides of an application on a machine. Changes are
+ * serialised, and are saved before they take effect.
+ */
+import type { App } from '../../app/model.ts';
+import { defined } from '../../base/defined.ts';
+import { UserError } from '../../base/errors.ts';
+import type { Platform, Prepared, Settings, SettingsStore } from '../../platform/platform.ts';
+import { askedService, requireWithinBounds } from '../../scaling/asked-service.ts';
+import type { Desired } from '../desired.ts';
+import { keptScale } from './kept-scale.ts';
+
+export type MachineDesired<P> = Desired & { readonly wanted: P; readonly inForce?: P };
+
+export class DesiredStore<P extends Prepared> {
+  readonly #platform: Platform<P>;
+  readonly #store: SettingsStore;
+  readonly #onChange: () => void;
+  #settings: Settings = { scale: {}, restarts: {} };
+  #turn: Promise<void> = Promise.resolve();
+  #wanted: P | undefined;
+  #inForce: P | undefined;
+
+  constructor(platform: Platform<P>, store: SettingsStore, onChange: () => void) {
+    this.#platform = platform;
+    this.#store = store;
+    this.#onChange = onChange;
+  }
+
+  /** Undefined until a file has been loaded. */
+  get desired(): MachineDesired<P> | undefined {
+    return this.#wanted && this.desiredWith(this.#wanted);
+  }
+
+  desiredWith(wanted: P): MachineDesired<P> {
+    const [scale, inForce] = [this.#settings.scale, this.#inForce];
+    return inForce === undefined ? { wanted, scale } : { wanted, scale, inForce };
+  }
+
+  /**
+   * The desired version.
+   * @throws UserError while there is none
+   */
+  get app(): App {
+    if (this.#wanted === undefined)
+      throw new UserError('the application is still starting; try again in a moment');
+    return this.#wanted.app;
+  }
+
+  /** Loads the stored settings and the active version. */
+  async open(): Promise<void> {
+    this.#settings = await this.#store.load();
+    const { inForce, restarts, contract } = this.#settings;
+    if (inForce === undefined) return;
+    try {
+      this.#inForce = await this.#platform.prepare(inForce, restarts, { contract });
+    } catch (error) {
+      // The active version needs something that is gone. If the desired file needs it too, the error is reported for
+      // that file.
+      if (!(error instanceof UserError)) throw error;
+    }
+  }
+
+  prepare(app: App): Promise<P> {
+    return this.#platform.prepare(app, this.#settings.restarts);
+  }
+
+  /** @param check throws to refuse the version, in which case nothing changes */
+  async want(app: App, check: (wanted: P) => void): Promise<void> {
+    await this.#inTurn(async () => {
+      const wanted = await this.prepare(app);
+      check(wanted);
+      const scale = keptScale(this.#settings, app);
+      if (Object.keys(scale).length !== Object.keys(this.#settings.scale).length)
+        await this.#save({ ...this.#settings, scale });
+      this.#wanted = wanted;
+    });
+  }
+
+  /** Sets instance counts by service. If one of them is out of bounds, none is set. */
+  async scale(counts: Readonly<Record<string, number>>): Promise<void> {
+    await this.#inTurn(async () => {
+      for (const [service, count] of Object.entries(counts)) requireWithinBounds(this.app, service, count);
+      await this.#save({ ...this.#settings, scale: { ...this.#settings.scale, ...counts } });
+    });
+  }
+
+  /** Replaces every instance of a service. Each new instance starts before an old one stops. */
+  async restart(service: string): Promise<void> {
+    await this.#inTurn(async () => {
+      const { name } = askedService(this.app, service);
+      const restarts = { ...this.#settings.restarts, [name]: (this.#settings.restarts[name] ?? 0) + 1 };
+      const wanted = await this.#platform.prepare(this.app, restarts);
+      const inForce = await this.#inForceAnew(restarts);
+      await this.#save({ ...this.#settings, restarts });
+      [this.#inForce, this.#wanted] = [inForce, wanted];
+    });
+  }
+
+  /** Prepares the desired and the active version again. If that throws, both stay as they were. */
+  async renew(): Promise<void> {
+    await this.#inTurn(async () => {
+      const inForce = await this.#inForceAnew(this.#settings.restarts);
+      const wanted = this.#wanted && (await this.prepare(this.#wanted.app));
+      [this.#inForce, this.#wanted] = [inForce, wanted];
+    });
+  }
+
+  /** Activates a version, unless a newer one is desired by now, which needs its own migrations first. */
+  async admit(wanted: P): Promise<void> {
+    await this.#inTurn(async () => {
+      if (this.#wanted !== wanted) return;
+      const { contract: _, ...settings } = this.#settings;
+      await this.#save({ ...settings, inForce: wanted.app, ...defined({ contract: wanted.contract }) });
+      this.#inForce = wanted;
+    });
+  }
+
+  async #inForceAnew(restarts: Settings['restarts']): Promise<P | undefined> {
+    const prepared = this.#inForce;
+    return (
+      prepared && this.#platform.prepare(prepared.app, restarts, { contract: prepared.contract, prepared })
+    );
+  }
+
+  async #save(settings: Settings): Promise<void> {
+    await this.#store.save(settings);
+    this.#settings = settings;
+  }
+
+  async #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch(() => undefined);
+    await done;
+    this.#onChange();
+  }
+}

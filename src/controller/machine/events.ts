@@ -1,0 +1,49 @@
+/** Events of the controller on a machine, for the terminal and the controller's log. */
+import { hostAndPort } from '../../base/host-and-port.ts';
+import { COMPONENT_NAMES } from '../../platform/components.ts';
+import type { InstanceObservation, Observation } from '../../platform/observation.ts';
+
+export interface ControllerEvent {
+  /** The time in ms since the epoch. */
+  readonly at: number;
+  /** An instance, a service, a component, or `application`. */
+  readonly part: string;
+  readonly kind: 'step' | 'state' | 'problem';
+  readonly text: string;
+}
+
+/** Returns the state changes between two observations. Pure. */
+export function changesBetween(before: Observation | undefined, after: Observation): ControllerEvent[] {
+  const state = (part: string, kind: ControllerEvent['kind'], text: string): ControllerEvent => ({
+    at: after.now,
+    part,
+    kind,
+    text,
+  });
+  const parts = COMPONENT_NAMES.flatMap((part) => {
+    const now = after[part];
+    if (now === undefined || now.state === before?.[part]?.state) return [];
+    const { state: is, problem } = now;
+    return [
+      state(
+        part,
+        problem === undefined ? 'state' : 'problem',
+        problem === undefined ? is : `${is}: ${problem}`,
+      ),
+    ];
+  });
+  const known = new Map(before?.instances.map((instance) => [instance.id, instance]));
+  const instances = after.instances.flatMap((instance) => {
+    const was = known.get(instance.id);
+    if (was?.state === instance.state && was.incarnation === instance.incarnation) return [];
+    return [state(instance.id, instance.state === 'dead' ? 'problem' : 'state', instanceText(instance))];
+  });
+  return [...parts, ...instances];
+}
+
+function instanceText(instance: InstanceObservation): string {
+  const problem = instance.problem === undefined ? '' : `: ${instance.problem}`;
+  return instance.state === 'ready' && instance.port !== 0
+    ? `ready at ${hostAndPort(instance.host, instance.port)}`
+    : `${instance.state}${problem}`;
+}

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { App } from '../../app/model.ts';
+import { appFromData } from '../../app/parse.ts';
+import { keptScale } from './kept-scale.ts';
+
+function app(max: number, names: readonly string[] = ['pages', 'shop']): App {
+  const service = { run: 'x', instances: { min: 2, max } };
+  return appFromData({
+    name: 'town',
+    services: Object.fromEntries(names.map((name) => [name, service])),
+    routes: { '/': 'pages' },
+  });
+}
+
+const settings = { restarts: {}, scale: { pages: 3, shop: 4 } };
+
+test('a number asked for by hand holds until the file says something else of that service', () => {
+  const inForce = app(5);
+  assert.deepEqual(keptScale({ ...settings, inForce }, app(5)), { pages: 3, shop: 4 });
+  assert.deepEqual(keptScale({ ...settings, inForce }, app(6)), {});
+  assert.deepEqual(keptScale({ ...settings, inForce }, app(5, ['pages'])), { pages: 3 });
+});
+
+test('a number beyond what the file allows does not hold', () => {
+  const inForce = app(3);
+  assert.deepEqual(keptScale({ ...settings, inForce }, app(3)), { pages: 3 });
+});

@@ -1,0 +1,15 @@
+import type { App } from '../../app/model.ts';
+import type { Settings } from '../../platform/platform.ts';
+
+/**
+ * Returns the manual instance counts that still apply. An override lasts until the file changes that service's bounds.
+ */
+export function keptScale({ inForce, scale }: Settings, app: App): Settings['scale'] {
+  const before = new Map(inForce?.services.map(({ name, instances }) => [name, instances]));
+  const after = new Map(app.services.map(({ name, instances }) => [name, instances]));
+  const kept = Object.entries(scale).filter(([name, count]) => {
+    const [was, now] = [before.get(name), after.get(name)];
+    return now !== undefined && now.min === was?.min && now.max === was.max && count <= now.max;
+  });
+  return Object.fromEntries(kept);
+}

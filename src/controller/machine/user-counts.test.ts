@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseApp } from '../../app/parse.ts';
+import type { InstanceObservation, Observation } from '../../platform/observation.ts';
+import { withUsers } from './user-counts.ts';
+
+const app = parseApp(
+  `name: shop
+services:
+  login: { run: x, instances: { min: 2, max: 3 }, stateful: { key: { header: u } } }
+  notes: { run: x, instances: { min: 2, max: 3 }, stateful: { key: { header: u }, handoff: true } }
+routes: { /: login, /notes: notes }
+`,
+  'holdfast.yaml',
+);
+const inForce = { app, templates: {}, structure: 's' };
+
+function instance(service: string, ordinal: number, sessions?: number): InstanceObservation {
+  const times = { since: 0, startedAt: 0, failures: 0, hung: false, signalled: false, failed: false };
+  const place = { host: '127.0.0.1', port: 1, template: 't', incarnation: `${service}-${ordinal}-x` };
+  const answer = { sessions } as NonNullable<InstanceObservation['session']>['answer'];
+  return {
+    id: `${service}-${ordinal}`,
+    service,
+    ordinal,
+    state: 'ready',
+    ...times,
+    ...place,
+    ...(sessions === undefined || answer === undefined ? {} : { session: { isSilent: false, answer } }),
+  };
+}
+
+function observed(...instances: InstanceObservation[]): Observation {
+  const migrations = { state: 'none', applied: 0, pending: 0 } as const;
+  const router = { state: 'ready', since: 0, backends: {} } as const;
+  return { now: 0, database: { state: 'none' }, migrations, instances, router };
+}
+
+async function users(instances: readonly InstanceObservation[]): Promise<Record<string, number | undefined>> {
+  const desired = { wanted: inForce, inForce, scale: {} };
+  const pins = async (): Promise<Record<string, number>> => ({ 'login-1': 4, 'login-2': 9, 'login-3': 1 });
+  const known = await withUsers(observed(...instances), desired, pins);
+  return Object.fromEntries(known.instances.map(({ id, users: count }) => [id, count]));
+}
+
+test('users are counted where there are to be fewer instances, and nowhere else', async () => {
+  const [one, two, three] = [1, 2, 3].map((ordinal) => instance('login', ordinal));
+  const notes = [instance('notes', 1, 5), instance('notes', 2, 3)];
+  assert.ok(one && two && three);
+  assert.deepEqual(await users([one, two, ...notes]), {
+    'login-1': undefined,
+    'login-2': undefined,
+    'notes-1': undefined,
+    'notes-2': undefined,
+  });
+  assert.deepEqual(await users([one, two, three]), { 'login-1': 4, 'login-2': 9, 'login-3': 1 });
+});
+
+test('an instance that hands its sessions over says itself how many it has', async () => {
+  const notes = [instance('notes', 1, 5), instance('notes', 2, 3), instance('notes', 3, 8)];
+  assert.deepEqual(await users(notes), { 'notes-1': 5, 'notes-2': 3, 'notes-3': 8 });
+});

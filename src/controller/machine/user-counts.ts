@@ -1,0 +1,44 @@
+/**
+ * Adds user counts to the instances of services that are scaling down, so that those with the fewest users are removed.
+ */
+import type { Service } from '../../app/model.ts';
+import type { InstanceObservation, Observation } from '../../platform/observation.ts';
+import { instanceCount } from '../../scaling/instance-count.ts';
+import type { Desired } from '../desired.ts';
+
+/** Returns the user counts of a service, by instance. */
+export type CountUsers = (service: string) => Promise<Readonly<Record<string, number>>>;
+
+/** Counting sticky sessions is slow, so the router is queried only when the result decides something. */
+export async function withUsers(
+  observed: Observation,
+  { inForce, scale }: Desired,
+  countUsers: CountUsers,
+): Promise<Observation> {
+  const shrinking = (inForce?.app.services ?? []).filter(
+    (service) =>
+      service.stateful !== undefined && stayingOf(service, observed).length > instanceCount(service, scale),
+  );
+  if (shrinking.length === 0) return observed;
+  const counts = shrinking.map((service) => usersOf(service, observed, countUsers));
+  const users = Object.assign({}, ...(await Promise.all(counts))) as Readonly<Record<string, number>>;
+  const instances = observed.instances.map((instance) => {
+    const known = users[instance.id];
+    return known === undefined ? instance : { ...instance, users: known };
+  });
+  return { ...observed, instances };
+}
+
+function stayingOf({ name }: Service, { instances }: Observation): readonly InstanceObservation[] {
+  return instances.filter(({ service, state }) => service === name && state === 'ready');
+}
+
+async function usersOf(
+  service: Service,
+  observed: Observation,
+  countUsers: CountUsers,
+): Promise<Readonly<Record<string, number>>> {
+  if (service.stateful?.handoff !== true) return countUsers(service.name);
+  const own = stayingOf(service, observed);
+  return Object.fromEntries(own.map(({ id, session }) => [id, session?.answer?.sessions ?? 0]));
+}

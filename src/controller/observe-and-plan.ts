@@ -1,0 +1,38 @@
+/**
+ * The common core of a reconciliation on a machine, on a cluster and in the simulations: observe, plan the phases, and
+ * scale by load. It depends only on the desired state and the observation. The caller carries out the steps.
+ */
+import type { Platform, Prepared } from '../platform/platform.ts';
+import type { ScaleStep, Step } from '../platform/step.ts';
+import type { Desired } from './desired.ts';
+import type { LoadScaling } from './load-scaling.ts';
+import type { PhaseInput } from './phase.ts';
+import { plan, type NamedPhasePlan, type Phase } from './plan.ts';
+
+export interface PlanDependencies<P extends Prepared, S extends Step> {
+  readonly platform: Pick<Platform<P>, 'observe' | 'tables'>;
+  readonly phases: readonly Phase<S>[];
+  /** It is kept between reconciliations. */
+  readonly scaling: LoadScaling;
+}
+
+export interface ReconcilePlan<S extends Step> extends PhaseInput {
+  readonly phases: readonly NamedPhasePlan<S>[];
+  /** All steps that are due, in order. */
+  readonly steps: readonly (S | ScaleStep)[];
+}
+
+export async function observeAndPlan<P extends Prepared, S extends Step>(
+  desired: Desired & { readonly wanted: P; readonly inForce?: P },
+  { platform, phases: all, scaling }: PlanDependencies<P, S>,
+): Promise<ReconcilePlan<S>> {
+  const observed = await platform.observe(desired.wanted, desired.inForce);
+  const input = { desired, observed, tables: platform.tables() };
+  const phases = plan(all, input);
+  const scaled = Object.entries(scaling.follow(desired, observed)).map(([service, advice]): ScaleStep => ({
+    kind: 'scale-service',
+    service,
+    ...advice,
+  }));
+  return { ...input, phases, steps: [...phases.flatMap((phase) => phase.steps), ...scaled] };
+}

@@ -1,0 +1,72 @@
+/** `holdfast agent` is the main process of a database pod. It supervises MariaDB and serves the probes. */
+import { EXIT_FAILED } from '../base/errors.ts';
+import { createLogger, type Log } from '../base/log.ts';
+import { groupCertificate } from '../database/agent/account-files.ts';
+import { agentApi, serveAgentApi } from '../database/agent/agent-api.ts';
+import { agentSettings, type Membership } from '../database/agent/agent-settings.ts';
+import { DatabaseAgent } from '../database/agent/database-agent.ts';
+import { FileLeaseStore } from '../database/replication/file-lease-store.ts';
+import type { Meeting } from '../database/replication/lease-store.ts';
+import type { DaemonContext } from './context.ts';
+
+/**
+ * Runs until it is signalled.
+ * @returns 0 when MariaDB shut down cleanly, 1 when it had to be killed
+ */
+export async function agent(context: DaemonContext): Promise<number> {
+  const settings = agentSettings(context.env);
+  const log = createLogger(context)('agent');
+  const over = new AbortController();
+  const { membership, accountsFolder } = settings;
+  const certificate = async (): Promise<string | undefined> =>
+    membership && (await groupCertificate(accountsFolder));
+  const about = { log, signal: over.signal, hasCertificate: (await certificate()) !== undefined };
+  const agent = new DatabaseAgent({
+    settings,
+    meeting: membership && (await meetingOf(membership, context, about)),
+    searchPath: context.env['PATH'] ?? '',
+    log,
+    output: (text) => void context.stdout.write(text),
+    end: context.interrupted,
+    hurry: context.hurried,
+  });
+  const server = await serveAgentApi(agentApi(agent, membership?.self), {
+    port: settings.probePort,
+    host: settings.host,
+    certificate,
+  });
+  try {
+    const isClean = await agent.run();
+    if (!isClean) log('MariaDB was not shut down cleanly; it recovers at its next start', 'error');
+    return isClean ? 0 : EXIT_FAILED;
+  } catch (error) {
+    // The signal arrived before the server had started.
+    if (context.interrupted.aborted && error instanceof Error && error.name === 'AbortError') return 0;
+    throw error;
+  } finally {
+    over.abort();
+    server.close();
+  }
+}
+
+interface AboutAgent {
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  readonly hasCertificate: boolean;
+}
+
+async function meetingOf(
+  { self, lease }: Membership,
+  { env }: DaemonContext,
+  { log, signal, hasCertificate }: AboutAgent,
+): Promise<Meeting> {
+  if ('folder' in lease) return { store: new FileLeaseStore(lease.folder) };
+  const { podLease } = await import('../platform/kubernetes/database/pod-lease.ts');
+  const store = await podLease(lease.configMap, { env, log, signal });
+  void store.announce({ id: self, address: lease.address, hasCertificate }, signal);
+  return {
+    store,
+    addressOf: (id) => (id === self ? lease.address : store.addressOf(id)),
+    lacksCertificate: (id) => store.lacksCertificate(id),
+  };
+}

@@ -1,0 +1,136 @@
+/**
+ * Wires up the process that runs an application on this machine: controller, platform and control socket. Both `up` in
+ * the foreground and the `controller` daemon use it.
+ */
+import { loadApp } from '../../app/load.ts';
+import { OperationError } from '../../base/errors.ts';
+import type { ControllerExit, LocalSetup } from '../../client/machine/local-setup.ts';
+import { lockMachine, type LockedMachine } from '../../client/machine/locked-machine.ts';
+import type { MachineControl } from '../../controller/control.ts';
+import { listenForControl } from '../../controller/machine/control-server.ts';
+import { Controller } from '../../controller/machine/controller.ts';
+import type { ControllerEvent } from '../../controller/machine/events.ts';
+import type { MachinePlatform } from '../../platform/machine/machine-platform.ts';
+import { refuseOrphans } from '../../platform/machine/orphans.ts';
+import { fileSettings } from '../../platform/machine/settings-file.ts';
+import { controlSocket } from '../../platform/machine/state-folder.ts';
+import type { Status } from '../../platform/status.ts';
+import { watchFolder } from './watch-folder.ts';
+
+/** The polling interval that clients should use, in ms. */
+const PACE = 80;
+
+export interface RunningApplication {
+  status(): Status | undefined;
+  onEvent(listener: (event: ControllerEvent) => void): () => void;
+  /** Stops every process and reports each step to `progress`. Aborting `hurry` kills them. */
+  end(progress: (text: string) => void, hurry: AbortSignal): Promise<void>;
+  /** Resolves when the application has been stopped, or when its folder was moved or removed. */
+  readonly ended: Promise<ControllerExit>;
+}
+
+/**
+ * Becomes the controller of an application and starts bringing it up. Returns undefined when it already has a
+ * controller.
+ * @throws UserError when the file or the machine does not allow it, before anything has been started
+ */
+export async function runApplication(setup: LocalSetup): Promise<RunningApplication | undefined> {
+  const { app } = await loadApp(setup.file, setup.folder);
+  await refuseOrphans(setup.state);
+  const machine = await lockMachine(setup);
+  if (machine === undefined) return undefined;
+  try {
+    await machine.platform.takeControl();
+    const controller = new Controller(machine.platform, fileSettings(setup.state));
+    await controller.wishes.open();
+    // Every `up` retries earlier failures immediately, without their backoff.
+    await machine.platform.tryAgain();
+    await controller.want(app);
+    return await start({ controller, machine, setup });
+  } catch (error) {
+    await machine.release();
+    throw error;
+  }
+}
+
+interface ControllerSetup {
+  readonly controller: Controller<Awaited<ReturnType<MachinePlatform['prepare']>>>;
+  readonly machine: LockedMachine;
+  readonly setup: LocalSetup;
+}
+
+async function start({ controller, machine, setup }: ControllerSetup): Promise<RunningApplication> {
+  const stopping = new AbortController();
+  const { promise: ended, resolve: haveEnded } = Promise.withResolvers<ControllerExit>();
+  let ending: Promise<void> | undefined;
+  const stop = (why: ControllerExit, finish: () => Promise<void>): Promise<void> => {
+    ending ??= (async () => {
+      try {
+        stopping.abort();
+        await running;
+        await finish();
+      } finally {
+        // Anything that could not be stopped is left to the next `down`, which needs the lock. The socket file is
+        // removed before the lock is released, because afterwards it may belong to another controller.
+        const closed = listener.close();
+        await machine.release();
+        haveEnded(closed.then(() => why));
+      }
+    })();
+    return ending;
+  };
+  const end: RunningApplication['end'] = (progress, hurry) =>
+    stop({ kind: 'ended' }, () => machine.platform.end(progress, hurry));
+  const control = controlOf({ controller, machine, setup }, end);
+  const listener = await listenForControl(controlSocket(setup.state), control);
+  const running = controller.run(stopping.signal);
+  void watchFolder(setup, machine.lock, stopping.signal).then(
+    (why) => why && stop(why, () => Promise.resolve()),
+  );
+  return {
+    status: () => controller.status(),
+    onEvent: (listener) => controller.onEvent(listener),
+    end,
+    // It resolves only after the client that requested the stop has got its response.
+    ended,
+  };
+}
+
+function controlOf(
+  { controller, machine, setup }: ControllerSetup,
+  end: RunningApplication['end'],
+): MachineControl {
+  const { platform } = machine;
+  const statusAfter = async (change: Promise<void>): Promise<Status | undefined> => {
+    await change;
+    await controller.nextRound();
+    return controller.status();
+  };
+  const wantFile = async (shell?: Readonly<Record<string, string>>): Promise<void> => {
+    const { app } = await loadApp(setup.file, setup.folder);
+    await platform.tryAgain();
+    if (shell !== undefined) platform.useShell(shell);
+    await controller.want(app);
+  };
+  return {
+    pace: PACE,
+    status: async (detail) => (detail === 'full' ? controller.fullStatus() : controller.status()),
+    explain: (question) => controller.explain(question),
+    scale: (counts) => statusAfter(controller.wishes.scale(counts)),
+    restart: (service) => statusAfter(controller.wishes.restart(service)),
+    migrate: () => statusAfter(wantFile()),
+    apply: (shell) => statusAfter(wantFile(shell)),
+    async preview(shell) {
+      const { app } = await loadApp(setup.file, setup.folder);
+      return platform.tryShell(shell, () => controller.preview(app));
+    },
+    end: () => end(() => undefined, new AbortController().signal),
+  };
+}
+
+/** Returns the error of a controller that exits because its state folder was removed. */
+export function removedError(folder: string): OperationError {
+  return new OperationError(
+    `the state of the application in ${folder} was removed; its processes keep running: see holdfast status`,
+  );
+}

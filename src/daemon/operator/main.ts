@@ -1,0 +1,91 @@
+/**
+ * `holdfast controller --cluster` is the Kubernetes operator. Of several replicas one is the leader, and the others
+ * wait with a warm cache.
+ */
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import { isIPv6 } from 'node:net';
+import { defined } from '../../base/defined.ts';
+import { OperationError, UserError } from '../../base/errors.ts';
+import { createLogger, type LogLevel } from '../../base/log.ts';
+import { version } from '../../base/own-build.ts';
+import { inClusterConnection } from '../../kube/connection.ts';
+import { KubeClient } from '../../kube/kube-client.ts';
+import { kubeconfigConnection } from '../../kube/kubeconfig.ts';
+import { askAgent } from '../../platform/kubernetes/database/single-agents.ts';
+import type { Images } from '../../platform/kubernetes/objects/pod-parts.ts';
+import { routerStates } from '../../platform/kubernetes/router-states.ts';
+import { sendProbe } from '../../platform/kubernetes/unready-probes.ts';
+import type { DaemonContext } from '../context.ts';
+import { runOperator, type OperatorDependencies } from './run-operator.ts';
+
+const HEALTH_PORT = '8081';
+
+/**
+ * Runs until it is signalled.
+ * @returns the exit code
+ */
+export async function clusterController(context: DaemonContext): Promise<number> {
+  const { env, interrupted } = context;
+  const logger = createLogger(context);
+  const log = (about: string, text: string, level?: LogLevel): void => logger(about)(text, level);
+  // A developer can run the operator outside a pod, against the kubeconfig's current context.
+  const isInPod = env['KUBERNETES_SERVICE_HOST'] !== undefined;
+  const connection = await (isInPod ? inClusterConnection(env) : kubeconfigConnection({ env }));
+  const client = new KubeClient(connection, {
+    userAgent: `holdfast/${version()}`,
+    manager: 'holdfast',
+  });
+  const namespace = env['HOLDFAST_NAMESPACE'];
+  let ready = false;
+  const dependencies: OperatorDependencies = {
+    client,
+    ...defined({ namespace: namespace === '' ? undefined : namespace }),
+    images: imagesOf(env),
+    // Services that name no IP family get that of the API server, and so do their endpoints.
+    ipv6: isIPv6(env['KUBERNETES_SERVICE_HOST'] ?? ''),
+    identity: env['POD_NAME'] ?? `holdfast-${process.pid}`,
+    routers: routerStates,
+    askAgent,
+    sendProbe,
+    log,
+    now: Date.now,
+    random: (bytes) => randomBytes(bytes).toString('base64url'),
+    jitter: Math.random,
+    onReady: () => (ready = true),
+  };
+  const health = await serveHealth(Number(env['HOLDFAST_HEALTH_PORT'] ?? HEALTH_PORT), () => ready);
+  try {
+    await runOperator(dependencies, interrupted);
+    return 0;
+  } finally {
+    health.close();
+    health.closeAllConnections();
+  }
+}
+
+function imagesOf(env: DaemonContext['env']): Images {
+  const { HOLDFAST_IMAGE, HOLDFAST_DATABASE_IMAGE, HOLDFAST_IMAGE_PULL_POLICY } = env;
+  if (HOLDFAST_IMAGE === undefined || HOLDFAST_DATABASE_IMAGE === undefined)
+    throw new UserError(
+      'HOLDFAST_IMAGE and HOLDFAST_DATABASE_IMAGE must name the images that pods are made from',
+    );
+  return {
+    holdfast: HOLDFAST_IMAGE,
+    database: HOLDFAST_DATABASE_IMAGE,
+    pullPolicy: HOLDFAST_IMAGE_PULL_POLICY ?? 'IfNotPresent',
+  };
+}
+
+async function serveHealth(port: number, isReady: () => boolean): Promise<Server> {
+  const server = createServer((request, response) => {
+    const isHealthy = request.url === '/live' || (request.url === '/ready' && isReady());
+    response.writeHead(isHealthy ? 200 : 503).end();
+  });
+  server.listen(port);
+  await once(server, 'listening').catch((cause: unknown) => {
+    throw new OperationError(`port ${port} can't be listened on`, { cause });
+  });
+  return server;
+}

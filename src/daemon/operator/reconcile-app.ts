@@ -1,0 +1,188 @@
+/** Reconciles one App, reports its status and Events, and decides when to requeue it. */
+import { messageOf } from '../../base/errors.ts';
+import type { LogLevel } from '../../base/log.ts';
+import { conditionsOf } from '../../controller/conditions.ts';
+import type { LoadScaling } from '../../controller/load-scaling.ts';
+import { reconcile, type ReconcileInput, type ReconcileResult } from '../../controller/reconcile.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { KubeApiError } from '../../kube/kube-error.ts';
+import type { RoundParts } from '../../platform/kubernetes/application-round.ts';
+import { isDenial } from '../../platform/kubernetes/cluster-platform.ts';
+import type { ClusterSessions } from '../../platform/kubernetes/cluster-sessions.ts';
+import type { ConfirmedRouters } from '../../platform/kubernetes/confirmed-routers.ts';
+import { roleEvents } from '../../platform/kubernetes/database/role-events.ts';
+import type { SingleAgents } from '../../platform/kubernetes/database/single-agents.ts';
+import { eventOf } from '../../platform/kubernetes/event-of-step.ts';
+import { writeEvent, type AppEvent } from '../../platform/kubernetes/events.ts';
+import { takeRelease } from '../../platform/kubernetes/helm-release.ts';
+import { lossEvents } from '../../platform/kubernetes/loss-events.ts';
+import type { ClusterPrepared } from '../../platform/kubernetes/objects/prepared.ts';
+import type { AppObject, Condition } from '../../platform/kubernetes/observe/kinds.ts';
+import type { PerApp } from '../../platform/kubernetes/per-app.ts';
+import { reportStatus } from '../../platform/kubernetes/report-status.ts';
+import type { RoundCache } from '../../platform/kubernetes/round-cache.ts';
+import type { UnreadyProbes } from '../../platform/kubernetes/unready-probes.ts';
+import type { ServiceStatus } from '../../platform/status.ts';
+import { describeStep, partOf, type ClusterStep, type ReleaseStep } from '../../platform/step.ts';
+import type { LoadLooks } from '../../scaling/load-looks.ts';
+
+/** The requeue interval while an instance drains or warms up, in ms. */
+const LEAVING_INTERVAL = 2_000;
+/** The requeue interval after the API server has denied a write, in ms. */
+const DENIED_INTERVAL = 30_000;
+/** The requeue interval for an unusable spec, in ms. The cause may be a missing Secret, which is not watched. */
+const PROBLEM_INTERVAL = 10_000;
+/**
+ * The requeue interval while an instance is not ready, in ms. No watch event announces that its deadline has passed.
+ */
+const UNREADY_INTERVAL = 5_000;
+/** Every App is reconciled at least this often, in ms. */
+const RESYNC = 300_000;
+
+type PlannedStep = ReleaseStep | ClusterStep;
+
+/** The state and dependencies that the reconciliations of all Apps share. */
+export interface ReconcileContext {
+  readonly client: KubeClient;
+  readonly cache: { app(key: string): AppObject | undefined };
+  /** Builds the inputs of one reconciliation. */
+  readonly parts: (
+    object: AppObject,
+  ) => Promise<
+    Omit<ReconcileInput<ClusterPrepared>, 'scaling' | 'mayAct' | 'tell' | 'done'> &
+      Pick<RoundParts, 'keepRecord'>
+  >;
+  readonly agents?: SingleAgents | undefined;
+  readonly probes?: PerApp<UnreadyProbes> | undefined;
+  readonly confirmed: ConfirmedRouters;
+  readonly sessions: ClusterSessions;
+  readonly loadLooks: PerApp<LoadLooks>;
+  readonly computed: PerApp<RoundCache>;
+  readonly scaling: PerApp<LoadScaling>;
+  /** The reporting instance of Events. */
+  readonly identity: string;
+  readonly log: (about: string, text: string, level?: LogLevel) => void;
+  /** Returns the time in ms since the epoch. */
+  readonly now: () => number;
+}
+
+export interface ReconciledApp {
+  readonly result: ReconcileResult;
+  /** The App is requeued after this many ms at the latest. */
+  readonly again: number;
+}
+
+/** Reconciles the App `key` (`namespace/name`). Returns undefined when it need not be requeued. */
+export async function reconcileApp(
+  key: string,
+  context: ReconcileContext,
+  mayAct: () => boolean,
+): Promise<ReconciledApp | undefined> {
+  const { cache, confirmed, scaling, log } = context;
+  const object = cache.app(key);
+  if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
+    forget(key, context);
+    return undefined;
+  }
+  // Applying a Helm release changes the App, which triggers another reconciliation.
+  if (mayAct() && (await takeRelease(context.client, object))) return undefined;
+  const { platform, store, wanted, keepRecord } = await context.parts(object);
+  const paused = isPaused(object);
+  const mayChange = (): boolean => !paused && mayAct();
+  if (mayChange()) await keepRecord().catch(unlessDenied((text) => log(key, text, 'warn')));
+  const done: PlannedStep[] = [];
+  let result: ReconcileResult;
+  try {
+    result = await reconcile({
+      platform,
+      store,
+      wanted,
+      scaling: scaling.of(key),
+      mayAct: mayChange,
+      tell: (step) => log(key, `${partOf(step)}: ${describeStep(step)}`),
+      done: (step) => done.push(step),
+    });
+    if (!mayAct()) return undefined;
+    await report(object, result, paused, context);
+  } finally {
+    // Events are written even after a conflict, because the next reconciliation finds the step done and would not
+    // report it.
+    await writeEvents(
+      object,
+      done.flatMap((step) => eventOf(step) ?? []),
+      context,
+    );
+  }
+  const again = result.awaitsRouters && !paused ? confirmed.pause(key) : requeueAfter(result);
+  return { result, again: Math.min(again, untilNextPoll(key, result, context)) };
+}
+
+function forget(key: string, context: ReconcileContext): void {
+  const { confirmed, sessions, loadLooks, computed, scaling, agents, probes } = context;
+  for (const kept of [confirmed, sessions, loadLooks, computed, scaling, agents, probes]) kept?.forget(key);
+}
+
+/**
+ * A quota or policy may deny the database record. The record is then stale, which must not block the rest of the
+ * application.
+ */
+function unlessDenied(log: (text: string) => void): (error: unknown) => void {
+  return (error) => {
+    if (!(error instanceof KubeApiError) || !isDenial(error)) throw error;
+    log(error.message);
+  };
+}
+
+/** Returns the time until instances and routers must be polled for sessions and load, which no watch reports, in ms. */
+function untilNextPoll(
+  key: string,
+  result: ReconcileResult,
+  { loadLooks, sessions }: ReconcileContext,
+): number {
+  const nextLook = result.followsLoad === true ? loadLooks.of(key).pause : Infinity;
+  return Math.min(nextLook, sessions.of(key).pause ?? Infinity);
+}
+
+/** Returns the requeue interval for changes that no watch reports, in ms. */
+function requeueAfter(result: ReconcileResult): number {
+  const instances = result.status?.services.flatMap((service) => service.instances) ?? [];
+  if (result.leaving || instances.some(({ warm }) => warm !== undefined)) return LEAVING_INTERVAL;
+  if (instances.some(({ state }) => state === 'starting' || state === 'unready')) return UNREADY_INTERVAL;
+  if (result.problem !== undefined) return PROBLEM_INTERVAL;
+  return result.denied === undefined ? RESYNC : DENIED_INTERVAL;
+}
+
+/** Reads `paused` from the raw spec, so that it also works for an invalid spec. */
+function isPaused({ spec }: AppObject): boolean {
+  return typeof spec === 'object' && spec !== null && 'paused' in spec && spec.paused === true;
+}
+
+async function report(
+  object: AppObject,
+  result: ReconcileResult,
+  paused: boolean,
+  context: ReconcileContext,
+): Promise<void> {
+  const { client, now } = context;
+  const conditions = conditionsOf(result, paused);
+  await reportStatus(client, object, { conditions, detail: { ...result.status } }, now());
+  const before = (object.status?.['conditions'] ?? []) as readonly Condition[];
+  const services = (object.status?.['services'] ?? []) as readonly ServiceStatus[];
+  const losses = lossEvents(services, result.status?.services ?? []);
+  await writeEvents(object, [...roleEvents(before, conditions), ...losses], context);
+}
+
+/** Events are best effort: a failed write is logged and not retried. */
+async function writeEvents(
+  object: AppObject,
+  events: readonly AppEvent[],
+  { client, identity, log }: ReconcileContext,
+): Promise<void> {
+  for (const event of events) {
+    try {
+      await writeEvent(client, object, event, identity);
+    } catch (error) {
+      log('events', messageOf(error), 'warn');
+    }
+  }
+}

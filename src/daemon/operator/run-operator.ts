@@ -1,0 +1,115 @@
+/**
+ * The operator's main loop: it fills the cache, waits to become the leader, and then reconciles every App from a work
+ * queue.
+ */
+import { messageOf } from '../../base/errors.ts';
+import { LoadScaling } from '../../controller/load-scaling.ts';
+import { KeyedQueue } from '../../kube/keyed-queue.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { alreadyExists, isConflict, isNotFound } from '../../kube/kube-error.ts';
+import { lead } from '../../kube/leader-election.ts';
+import { roundParts, type PartsSurroundings } from '../../platform/kubernetes/application-round.ts';
+import { ClusterCache } from '../../platform/kubernetes/cluster-cache.ts';
+import { ClusterSessions } from '../../platform/kubernetes/cluster-sessions.ts';
+import { ConfirmedRouters } from '../../platform/kubernetes/confirmed-routers.ts';
+import { DatabaseTurns } from '../../platform/kubernetes/database-turns.ts';
+import { SingleAgents, type AskAgent } from '../../platform/kubernetes/database/single-agents.ts';
+import { EndingNamespaces } from '../../platform/kubernetes/ending-namespaces.ts';
+import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { PerApp } from '../../platform/kubernetes/per-app.ts';
+import { RoundCache } from '../../platform/kubernetes/round-cache.ts';
+import { UnreadyProbes, type SendProbe } from '../../platform/kubernetes/unready-probes.ts';
+import { LoadLooks } from '../../scaling/load-looks.ts';
+import { reconcileApp, type ReconcileContext } from './reconcile-app.ts';
+
+/** How many Apps are reconciled at the same time. */
+const CONCURRENCY = 4;
+
+export interface OperatorDependencies
+  extends
+    Pick<PartsSurroundings, 'images' | 'ipv6' | 'routers' | 'now' | 'random'>,
+    Pick<ReconcileContext, 'identity' | 'log'> {
+  readonly client: KubeClient;
+  /** The namespace to watch. The default is all namespaces. */
+  readonly namespace?: string;
+  /** Absent where the operator cannot reach pods. */
+  readonly askAgent?: AskAgent;
+  readonly sendProbe?: SendProbe;
+  /** Returns a number from 0 to 1, so that replicas do not all retry at the same moment. */
+  readonly jitter: () => number;
+  /** Called once the cache is synced and this replica could lead. */
+  readonly onReady: () => void;
+}
+
+interface LeaderContext extends OperatorDependencies {
+  readonly cache: ClusterCache;
+}
+
+/** Runs until the signal is aborted, and then releases the lease. */
+export async function runOperator(dependencies: OperatorDependencies, signal: AbortSignal): Promise<void> {
+  const { client, namespace, identity, jitter: random, log } = dependencies;
+  const onError = (error: unknown): void => log('cluster', messageOf(error), 'error');
+  const cache = new ClusterCache(client, { namespace, random, onError });
+  await cache.start(signal);
+  dependencies.onReady();
+  const options = { namespace: client.namespace, name: CONTROLLER_LEASE, identity, random, onError };
+  await lead(
+    client,
+    options,
+    (term, mayAct) => reconcileAll({ ...dependencies, cache }, term, mayAct),
+    signal,
+  );
+}
+
+/** As the leader, reconciles every App once and again whenever one of its objects changes. */
+async function reconcileAll(
+  context: LeaderContext,
+  signal: AbortSignal,
+  mayAct: () => boolean,
+): Promise<void> {
+  const { cache, log, askAgent: ask, sendProbe } = context;
+  log('controller', 'leads');
+  const onError = (key: string, error: unknown): void => {
+    if (!isStaleWrite(error)) log(key, messageOf(error), 'error');
+  };
+  const ending = new EndingNamespaces({
+    now: () => performance.now(),
+    tell: (app) => log(app, 'its namespace is being deleted, so nothing is created there any more'),
+  });
+  const queue = new KeyedQueue({
+    concurrency: CONCURRENCY,
+    work: async (key) => {
+      const app = { key, uid: cache.app(key)?.metadata.uid };
+      const again = await ending.look(app, async () => (await reconcileApp(key, shared, mayAct))?.again);
+      if (again !== undefined) queue.addAfter(key, again);
+    },
+    onError,
+  });
+  const sessions = new ClusterSessions({ wake: (key) => queue.add(key), mayAct, onError });
+  sessions.start(signal);
+  const kept = {
+    ...context,
+    sessions,
+    confirmed: new ConfirmedRouters(),
+    databaseTurns: new DatabaseTurns((key) => queue.add(key)),
+    agents: ask && new SingleAgents({ ask, wake: (key) => queue.add(key), signal }),
+    probes: sendProbe && new PerApp(() => new UnreadyProbes(sendProbe, () => performance.now())),
+    loadLooks: new PerApp(() => new LoadLooks(() => performance.now())),
+    computed: new PerApp(() => new RoundCache()),
+    scaling: new PerApp(() => new LoadScaling()),
+  };
+  const shared = { ...kept, parts: (object: AppObject) => roundParts(kept, object) };
+  const forget = cache.onChange((key) => queue.add(key));
+  try {
+    await queue.run(signal);
+  } finally {
+    forget();
+    log('controller', 'does not lead any more');
+  }
+}
+
+/** The write was based on a stale object. The watch event for the newer one triggers another reconciliation. */
+function isStaleWrite(error: unknown): boolean {
+  return isConflict(error) || alreadyExists(error) || isNotFound(error);
+}

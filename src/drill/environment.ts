@@ -1,0 +1,37 @@
+/** Builds the part of a drill's environment that `AppClient` provides on both platforms. */
+import type { App } from '../app/model.ts';
+import type { AppClient, Target } from '../client/app-client.ts';
+import { readLease } from '../client/database/health.ts';
+import type { LoadTestOptions } from '../load/preconditions.ts';
+import type { Scenario } from '../load/scenario/scenario.ts';
+import type { DrillEnvironment } from './faults/fault.ts';
+import { recoveryTimeout } from './health.ts';
+
+export interface DrillSettings extends LoadTestOptions {
+  /** How long the load runs before the fault and after the recovery, in ms. */
+  readonly calm: number;
+}
+
+interface DrilledApp {
+  readonly client: AppClient;
+  readonly app: App;
+  readonly scenario: Scenario;
+  readonly target: Target;
+}
+
+export function commonEnvironment(
+  { client, app, scenario, target }: DrilledApp,
+  { calm }: DrillSettings,
+): Omit<DrillEnvironment, 'load' | 'options' | 'faultFor' | 'database'> {
+  return {
+    control: client,
+    interrupted: target.interrupted,
+    patience: recoveryTimeout(app),
+    target,
+    app,
+    steps: scenario.steps.map(({ name }) => name),
+    calm,
+    lease: () => readLease(client, target.interrupted),
+    ledger: async () => (await client.ledger()).connect(),
+  };
+}

@@ -1,0 +1,105 @@
+/** The database faults. Each platform only supplies a way to reach a server's processes. */
+import { isDeepStrictEqual } from 'node:util';
+import { counted } from '../../base/format.ts';
+import { ownProgram } from '../../base/own-program.ts';
+import type { Target } from '../../client/app-client.ts';
+import type { MemberStatus, Status } from '../../platform/status.ts';
+import type { DrillName } from '../drills.ts';
+import { killMigrator, type KilledMigrator } from '../killed-migrator.ts';
+import { standStill, withoutRoom, type PassingFault } from '../passing-faults.ts';
+import { DrillNotApplicable, untilWritten, type ActiveDrill, type Fault } from './fault.ts';
+
+const DATABASE_DRILLS = [
+  'kill-database',
+  'kill-primary',
+  'freeze-primary',
+  'kill-servers',
+  'fill-disk',
+] as const;
+type DatabaseDrill = (typeof DATABASE_DRILLS)[number];
+
+export function isDatabaseDrill(name: DrillName): name is DatabaseDrill {
+  return DATABASE_DRILLS.some((one) => one === name);
+}
+
+/** Both functions resolve with undefined on success, and otherwise with a description of the problem. */
+export interface ServerProcesses {
+  readonly kill: (server: MemberStatus) => Promise<string | undefined>;
+  readonly suffer: (server: MemberStatus, fault: PassingFault) => Promise<string | undefined>;
+}
+
+/** @throws DrillNotApplicable when the database has another topology */
+export async function databaseFault(
+  name: DatabaseDrill,
+  { kill, suffer }: ServerProcesses,
+  drilled: ActiveDrill,
+): Promise<Fault> {
+  const { status, lease } = drilled;
+  requireTopology(name, status, name === 'kill-database' ? ['single'] : ['replication', 'galera']);
+  const { members = [] } = status.database;
+  const primary = primaryOf(status);
+  if (primary === undefined) throw new DrillNotApplicable('no server takes writes');
+  if (name === 'freeze-primary')
+    return {
+      act: () => untilWritten([suffer(primary, standStill)], drilled),
+      isNoticed: (now) => primaryOf(now)?.id !== primary.id,
+    };
+  if (name === 'fill-disk') {
+    const { standby } = await lease();
+    const copy = members.find(({ id }) => id === standby?.id);
+    if (copy === undefined) throw new DrillNotApplicable('no server is the standby');
+    return {
+      act: async () =>
+        (await untilWritten([suffer(copy, withoutRoom)], drilled)) ??
+        (isDeepStrictEqual((await lease()).standby, standby)
+          ? `${copy.id} is still the standby, so its disk was not full`
+          : undefined),
+    };
+  }
+  const victims = name === 'kill-servers' ? members : [primary];
+  const killed = new Set<number | undefined>(victims.flatMap(({ pid }) => pid ?? []));
+  return {
+    act: () => untilWritten(victims.map(kill), drilled),
+    isNoticed: ({ database }) => (database.members ?? []).every(({ pid }) => !killed.has(pid)),
+  };
+}
+
+/** @throws DrillNotApplicable */
+export function migratorFault({ status, database }: ActiveDrill): Fault {
+  requireTopology('kill-migrator', status, ['single', 'replication', 'galera']);
+  if (database === undefined) throw new DrillNotApplicable('the application has no database');
+  const found = { moved: [] as string[], lost: [] as string[] };
+  return {
+    act: async () => {
+      const { kills, statements, wrong } = await database.killMigrator();
+      found.moved.push(
+        `the migrator was killed ${counted(kills, 'time')} in ${counted(statements, 'statement')}`,
+      );
+      found.lost.push(...wrong);
+      return kills === 0 && wrong.length === 0
+        ? 'the migrator was done before it could be killed'
+        : undefined;
+    },
+    found,
+  };
+}
+
+/** @param url the database's URL, as this process reaches it */
+export function killOwnMigrator(
+  url: string,
+  { env, interrupted }: Pick<Target, 'env' | 'interrupted'>,
+): Promise<KilledMigrator> {
+  return killMigrator({ url, program: ownProgram, searchPath: env['PATH'] ?? '', signal: interrupted });
+}
+
+function primaryOf({ database }: Status): MemberStatus | undefined {
+  return database.members?.find(({ role }) => role === 'primary');
+}
+
+/** @throws DrillNotApplicable */
+export function requireTopology(drill: string, { database }: Status, wanted: readonly string[]): void {
+  if (wanted.includes(database.topology)) return;
+  throw new DrillNotApplicable(
+    `${drill} needs a database with \`topology: ${wanted.join('` or `')}\`; it is ${database.topology}`,
+  );
+}

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NO_LEASE, type Lease } from '../../database/replication/lease.ts';
+import type { MemberStatus, Status } from '../../platform/status.ts';
+import { DrillNotApplicable, type ActiveDrill } from './fault.ts';
+import { loseDisk } from './lose-disk.ts';
+
+/** A healthy database of two members, which a test can change, and a disk that counts how often it is lost. */
+function scene(topology = 'replication') {
+  const members: MemberStatus[] = [
+    { id: 'a', role: 'primary', state: 'ready', gtid: '0-1-50' },
+    { id: 'b', role: 'replica', state: 'ready' },
+  ];
+  const lease: Lease = { ...NO_LEASE, primary: 'a', state: 'active', standby: { id: 'b', life: '1' } };
+  const world = { members, lease, losses: 0, polls: 0, onPoll: (): void => undefined };
+  const status = { database: { topology, members } } as unknown as Status;
+  const drilled = {
+    status,
+    control: { status: async () => status, pace: 0 },
+    lease: async () => world.lease,
+    writes: { next: async () => true },
+    interrupted: new AbortController().signal,
+  } as unknown as ActiveDrill;
+  const disk = {
+    lose: async () => void (world.losses += 1),
+    isReplaced: async () => {
+      world.polls += 1;
+      world.onPoll();
+      return true;
+    },
+  };
+  return { world, prepare: () => loseDisk(() => disk, drilled) };
+}
+
+const refusal = (words: RegExp) => (error: unknown) =>
+  error instanceof DrillNotApplicable && words.test(error.message);
+
+test('lose-disk is refused unless every member is healthy and there is a standby', async () => {
+  for (const topology of ['single', 'external'])
+    await assert.rejects(scene(topology).prepare(), refusal(new RegExp(`it is ${topology}`)));
+  const troubled = scene();
+  troubled.world.members[1] = { id: 'b', role: 'replica', state: 'ready', problem: 'it applies nothing' };
+  await assert.rejects(troubled.prepare(), refusal(/b is not healthy: it applies nothing/));
+  const alone = scene();
+  alone.world.lease = { ...alone.world.lease, standby: null };
+  await assert.rejects(alone.prepare(), refusal(/There is no standby/));
+});
+
+test('no disk is lost when the standby has gone since the drill began', async () => {
+  const { world, prepare } = scene();
+  const { act } = await prepare();
+  world.lease = { ...world.lease, standby: null };
+  assert.match((await act()) ?? '', /^no disk was lost/);
+  assert.equal(world.losses, 0);
+});
+
+test('the drill fails when the emptied member is still the primary', async () => {
+  const { act } = await scene().prepare();
+  assert.equal(await act(), 'no other member took over from a');
+});
+
+test('a member that is back has re-cloned only when it has got past its former position', async () => {
+  const { world, prepare } = scene();
+  const { recover } = await prepare();
+  world.onPoll = () => {
+    world.members[0] = { id: 'a', role: 'replica', state: 'ready', gtid: world.polls < 3 ? '' : '0-2-51' };
+  };
+  assert.deepEqual([await recover?.(), world.polls], [undefined, 3]);
+});

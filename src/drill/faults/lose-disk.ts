@@ -1,0 +1,100 @@
+/** The `lose-disk` drill destroys the primary's disk. Each platform only supplies the way to lose a disk. */
+import { sleep } from '../../base/sleep.ts';
+import type { Lease } from '../../database/replication/lease.ts';
+import { outlook } from '../../database/replication/outlook.ts';
+import { Interrupted } from '../../load/interrupted.ts';
+import type { MemberStatus, Status } from '../../platform/status.ts';
+import { requireTopology } from './database.ts';
+import { DrillNotApplicable, untilWritten, type ActiveDrill, type Fault } from './fault.ts';
+
+/** The disk of one member. */
+export interface MemberDisk extends Pick<Fault, 'finish'> {
+  /** Kills the member and takes its data away. Resolves with a description of what went wrong, if anything. */
+  readonly lose: () => Promise<string | undefined>;
+  /** Whether the member has come back with a new data folder. */
+  readonly isReplaced: () => Promise<boolean>;
+}
+
+/** A clone takes longer than any other recovery, since it copies all data. */
+const CLONE_TIMEOUT_MS = 600_000;
+
+/** @throws DrillNotApplicable unless the database can lose a disk without losing data */
+export async function loseDisk(
+  diskOf: (member: MemberStatus) => MemberDisk,
+  drilled: ActiveDrill,
+): Promise<Fault> {
+  const { status, lease } = drilled;
+  requireTopology('lose-disk', status, ['replication', 'galera']);
+  const victim = status.database.members?.find(({ role }) => role === 'primary');
+  if (victim === undefined) throw new DrillNotApplicable('no server takes writes');
+  const risk = whyNotRedundant(status.database, await lease());
+  if (risk !== undefined)
+    throw new DrillNotApplicable(`lose-disk needs healthy members and a standby. ${risk}`);
+  const disk = diskOf(victim);
+  const found = { moved: [] as string[], lost: [] };
+  return {
+    act: async () => {
+      // The load has run for a while since the first check, and this fault cannot be undone.
+      const [database, now] = [await databaseNow(drilled), await lease()];
+      const change = now.primary === victim.id ? whyNotRedundant(database, now) : 'The primary has changed.';
+      if (change !== undefined) return `no disk was lost. ${change}`;
+      const problem = await untilWritten([disk.lose()], drilled);
+      if (problem !== undefined) return problem;
+      return (await lease()).primary === victim.id
+        ? `no other member took over from ${victim.id}`
+        : undefined;
+    },
+    recover: async () => {
+      const problem = await untilRecloned(victim, disk, drilled);
+      if (problem === undefined) found.moved.push(`${victim.id} has re-cloned`);
+      return problem;
+    },
+    found,
+    ...(disk.finish && { finish: disk.finish }),
+  };
+}
+
+/** Why the database could not lose its primary's disk safely right now. Pure. */
+function whyNotRedundant(database: Status['database'] | undefined, lease: Lease): string | undefined {
+  if (database === undefined) return 'The controller does not answer.';
+  const { topology, members = [] } = database;
+  const unhealthy = members.find(({ state, problem }) => state !== 'ready' || problem !== undefined);
+  if (unhealthy !== undefined)
+    return `${unhealthy.id} is not healthy: ${unhealthy.problem ?? unhealthy.state}`;
+  const { isSafe, sentence } = outlook(topology, lease);
+  return isSafe ? undefined : sentence;
+}
+
+async function untilRecloned(
+  victim: MemberStatus,
+  disk: MemberDisk,
+  drilled: ActiveDrill,
+): Promise<string | undefined> {
+  const { control, lease, interrupted } = drilled;
+  const missing = async (): Promise<string | undefined> => {
+    if (!(await disk.isReplaced())) return `${victim.id} has not come back with a clone`;
+    const database = await databaseNow(drilled);
+    const now = database?.members?.find(({ id }) => id === victim.id);
+    // Only the status on a machine includes positions.
+    if (victim.gtid !== undefined && !(sequenceIn(now?.gtid) > sequenceIn(victim.gtid)))
+      return `${victim.id} has not caught up`;
+    return whyNotRedundant(database, await lease());
+  };
+  const limit = AbortSignal.timeout(CLONE_TIMEOUT_MS);
+  for (;;) {
+    const problem = await missing();
+    if (problem === undefined) return undefined;
+    if (interrupted.aborted) throw new Interrupted();
+    if (limit.aborted) return `not redundant again within ${CLONE_TIMEOUT_MS / 1_000} s: ${problem}`;
+    await sleep(control.pace);
+  }
+}
+
+async function databaseNow({ control }: ActiveDrill): Promise<Status['database'] | undefined> {
+  return (await control.status('full').catch(() => undefined))?.database;
+}
+
+/** A GTID and a Galera position both end with the number of transactions. */
+function sequenceIn(position = ''): number {
+  return Number(/\d+$/.exec(position)?.[0] ?? 0);
+}

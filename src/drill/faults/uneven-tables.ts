@@ -1,0 +1,25 @@
+/**
+ * Checks the promise of `steady` owner tables: at rest, the slot counts of two instances differ by one at most. Pure.
+ */
+import type { App } from '../../app/model.ts';
+import type { Status } from '../../platform/status.ts';
+import { SLOTS } from '../../protocol/slot.ts';
+
+/**
+ * @param status a status in which everything is ready
+ * @returns a sentence for each uneven table
+ */
+export function unevenTables(app: Pick<App, 'services'>, { services }: Pick<Status, 'services'>): string[] {
+  return services.flatMap(({ name, instances }) => {
+    const isSteady = app.services.some((one) => one.name === name && one.stateful?.table === 'steady');
+    // An instance that is warming up is meant to have fewer slots.
+    if (!isSteady || instances.some(({ warm }) => warm !== undefined)) return [];
+    const slots = instances.flatMap(({ state, share }) =>
+      state === 'ready' && share !== undefined ? [Math.round(share * SLOTS)] : [],
+    );
+    const [least, most] = [Math.min(...slots), Math.max(...slots)];
+    return most - least > 1
+      ? [`the owner table of ${name} is uneven: its ${slots.length} instances have ${least} to ${most} slots`]
+      : [];
+  });
+}

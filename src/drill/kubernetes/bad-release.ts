@@ -1,0 +1,113 @@
+/** The `bad-release` drill releases an image that does not exist, and expects Holdfast to roll back on its own. */
+import type { App } from '../../app/model.ts';
+import { UserError } from '../../base/errors.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { sleep } from '../../base/sleep.ts';
+import { changeApp, readApp, type AppChange } from '../../client/kubernetes/app-access.ts';
+import type { ClusterApp } from '../../client/kubernetes/connection.ts';
+import { withImages } from '../../client/kubernetes/deploy/releases.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { appCondition, readinessOf } from '../../platform/kubernetes/observe/readiness.ts';
+import { allAreReady, DrillNotApplicable, type ActiveDrill, type Fault } from '../faults/fault.ts';
+import { registerUndo, withUndo } from '../faults/undo.ts';
+
+const TAG = 'holdfast-drill-does-not-exist';
+
+interface ReleaseTarget {
+  readonly client: KubeClient;
+  readonly app: App;
+  readonly namespace: string;
+}
+
+/**
+ * @param undoWith registers the command that undoes the fault
+ * @throws DrillNotApplicable
+ */
+export function badRelease(
+  { client, app, namespace }: ReleaseTarget,
+  drilled: ActiveDrill,
+  undoWith = registerUndo,
+): Fault {
+  const { name } = app.services.toSorted((a, b) => a.health.start - b.health.start)[0] ?? {};
+  if (name === undefined) throw new DrillNotApplicable('the application has no service');
+  const { options, target, interrupted, patience, control } = drilled;
+  const ref = { namespace, name: app.name };
+  const found = { moved: [] as string[], lost: [] };
+  const released = async (image: string): Promise<string | undefined> => {
+    const object = await changeApp(client, ref, replacing(name, image, missingImage(image)));
+    if (imageOf(object, name) !== missingImage(image)) return `the release of ${name} ${WRONG.replaced}`;
+    const [began, limit] = [performance.now(), AbortSignal.any([interrupted, AbortSignal.timeout(patience)])];
+    let fate: ReleaseOutcome = 'waits';
+    while (fate === 'waits' && !limit.aborted) {
+      await sleep(control.pace);
+      fate = releaseOutcome(await readApp(client, ref), object.metadata.generation);
+    }
+    const seconds = Math.round((performance.now() - began) / 1000);
+    if (fate !== 'rolled-back') return `the release of ${name} ${WRONG[fate]} after ${seconds} s`;
+    found.moved.push(`the release of ${name} was rolled back after ${seconds} s`);
+    return undefined;
+  };
+  return {
+    act: async () => {
+      // Another release may have happened since the drill began.
+      const image = imageOf(await readApp(client, ref), name);
+      if (image === undefined || image === missingImage(image))
+        throw new DrillNotApplicable(`${name} has no image that could be put back; release one first`);
+      const release = `${name}=${image}`;
+      return withUndo(
+        undoWith(['drill', '--take-back', release, ...options], target.env),
+        () => released(image),
+        `the App may still have the drill's image: holdfast release ${release} ${options.join(' ')}`,
+      );
+    },
+    // The drill is over once the pod that never started is gone.
+    isNoticed: allAreReady,
+    found,
+  };
+}
+
+/**
+ * Restores the image, unless another release has replaced it meanwhile.
+ * @param release `SERVICE=IMAGE`, as it was before the drill
+ */
+export async function undoBadRelease({ client, ref }: ClusterApp, release: string): Promise<void> {
+  const [, name, image] = /^([^=]+)=(.+)$/.exec(release) ?? [];
+  if (name === undefined || image === undefined)
+    throw new UserError(`"${release}" is not of the form SERVICE=IMAGE`);
+  await changeApp(client, ref, replacing(name, missingImage(image), image));
+}
+
+/** The change applies only while the service has the image `from`. */
+function replacing(name: string, from: string, to: string): (object: AppObject) => AppChange | undefined {
+  return (object) =>
+    imageOf(object, name) === from ? { spec: withImages(object.spec, { [name]: to }) } : undefined;
+}
+
+function imageOf({ spec }: AppObject, name: string): string | undefined {
+  const image = valueAt(spec, 'services', name, 'image');
+  return typeof image === 'string' ? image : undefined;
+}
+
+/** The missing tag is in the same repository, so that no other registry is contacted. */
+export function missingImage(image: string): string {
+  return `${image.replace(/@.*$/, '').replace(/:[^:/]*$/, '')}:${TAG}`;
+}
+
+type ReleaseOutcome = 'waits' | 'rolled-back' | 'ready' | 'replaced';
+
+const WRONG: Readonly<Record<Exclude<ReleaseOutcome, 'rolled-back'>, string>> = {
+  waits: 'was not rolled back yet',
+  ready: 'was taken for ready',
+  replaced: 'was replaced by somebody else',
+};
+
+/** Returns the outcome of the release that has this generation of the App. Pure. */
+export function releaseOutcome(object: AppObject, generation: number | undefined): ReleaseOutcome {
+  if (object.metadata.generation !== generation) return 'replaced';
+  const { state } = readinessOf(object);
+  if (state === 'ready') return 'ready';
+  return state !== 'unseen' && appCondition(object, 'RolledBack')?.status === 'True'
+    ? 'rolled-back'
+    : 'waits';
+}

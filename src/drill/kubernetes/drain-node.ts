@@ -1,0 +1,95 @@
+/** Evicts one application's pods from a node, as `kubectl drain` does for all pods. */
+import type { App } from '../../app/model.ts';
+import { valueAt } from '../../base/raw-value.ts';
+import { sleep } from '../../base/sleep.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
+import { APP_LABEL, SERVICE_LABEL } from '../../platform/kubernetes/objects/names.ts';
+import { silentNodes, type Node, type Pod } from '../../platform/kubernetes/observe/kinds.ts';
+
+export interface DrainTarget {
+  readonly client: KubeClient;
+  readonly app: App;
+  readonly namespace: string;
+}
+
+const PART_LABEL = 'app.kubernetes.io/name';
+/** The pause between attempts, in ms. A disruption budget may refuse an eviction for a while. */
+const PAUSE = 500;
+
+/**
+ * Picks the drainable node with the most instances, avoiding `busy` if possible. Returns undefined when there is none.
+ */
+export async function drainedNode(
+  { client, app, namespace }: DrainTarget,
+  busy: string | undefined,
+): Promise<string | undefined> {
+  const { items: nodes } = await client.list<Node>(RESOURCE_TYPES.Node);
+  return mostUsed(nodes, await podsOf(client, app, namespace), busy);
+}
+
+/** Picks the node for `drainedNode`. Pure. */
+export function mostUsed(
+  nodes: readonly Node[],
+  pods: readonly Pod[],
+  busy: string | undefined,
+): string | undefined {
+  const silent = silentNodes(nodes);
+  const open = nodes.filter(
+    (node) => !silent.has(node.metadata.name) && valueAt(node, 'spec', 'unschedulable') !== true,
+  );
+  if (open.length < 2) return undefined;
+  const found = open.map(({ metadata: { name } }) => {
+    const here = pods.filter(({ spec }) => spec.nodeName === name);
+    const instances = here.filter(({ metadata }) => metadata.labels?.[SERVICE_LABEL] !== undefined).length;
+    return { name, instances, isBusy: name === busy };
+  });
+  const inTurn = found.toSorted((a, b) => Number(a.isBusy) - Number(b.isBusy) || b.instances - a.instances);
+  return inTurn.find(({ instances }) => instances > 0)?.name;
+}
+
+export async function setSchedulable(
+  client: KubeClient,
+  name: string,
+  isSchedulable: boolean,
+): Promise<void> {
+  await client.mergePatch(
+    RESOURCE_TYPES.Node,
+    { name },
+    { spec: { unschedulable: isSchedulable ? null : true } },
+  );
+}
+
+/**
+ * Evicts the pods until none is left.
+ * @returns a problem if there was no pod, or if some remain when `signal` is aborted
+ */
+export async function evictFrom(
+  { client, app, namespace }: DrainTarget,
+  node: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (let looks = 1; ; looks += 1) {
+    const left = (await podsOf(client, app, namespace)).filter(
+      (pod) => pod.spec.nodeName === node && leavesWithNode(pod, app),
+    );
+    if (left.length === 0) return looks === 1 ? `no pod was on ${node} any more` : undefined;
+    if (signal.aborted)
+      return `${left.map(({ metadata }) => metadata.name).join(', ')} did not leave ${node}`;
+    for (const { metadata } of left)
+      if (metadata.deletionTimestamp === undefined) await client.evict({ namespace, name: metadata.name });
+    await sleep(PAUSE, signal);
+  }
+}
+
+/** Finished pods and the load pod may stay. So may a single database server, without which nothing would work. */
+function leavesWithNode({ metadata, status }: Pod, { database }: App): boolean {
+  const part = metadata.labels?.[PART_LABEL];
+  const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
+  return !hasEnded && part !== 'load' && !(part === 'database' && database?.topology === 'single');
+}
+
+async function podsOf(client: KubeClient, { name }: App, namespace: string): Promise<readonly Pod[]> {
+  const labelSelector = `${APP_LABEL}=${name}`;
+  return (await client.list<Pod>(RESOURCE_TYPES.Pod, { namespace, labelSelector })).items;
+}

@@ -1,0 +1,143 @@
+/** The fault that each drill injects on a cluster. */
+import type { App } from '../../app/model.ts';
+import { sleep } from '../../base/sleep.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject } from '../../kube/kube-object.ts';
+import type { ClusterLoad } from '../../load/kubernetes/cluster-load.ts';
+import { selectorOf } from '../../platform/kubernetes/objects/names.ts';
+import type { InstanceStatus } from '../../platform/status.ts';
+import type { DrillName } from '../drills.ts';
+import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';
+import {
+  DrillNotApplicable,
+  instancesOf,
+  restart,
+  untilWritten,
+  victimOf,
+  type ActiveDrill,
+  type Fault,
+} from '../faults/fault.ts';
+import { loseDisk } from '../faults/lose-disk.ts';
+import { scale } from '../faults/scale.ts';
+import { registerUndo, withUndo } from '../faults/undo.ts';
+import { untilHealthy } from '../health.ts';
+import { badRelease } from './bad-release.ts';
+import { clusterDisk } from './disk.ts';
+import { drainedNode, evictFrom, setSchedulable } from './drain-node.ts';
+import { killContainer, killLeader, type KilledContainer } from './kill-container.ts';
+
+export interface DrilledCluster {
+  readonly client: KubeClient;
+  readonly app: App;
+  readonly namespace: string;
+  readonly load: ClusterLoad;
+}
+
+/** How long a force-deleted pod may stay reachable, in ms. */
+const GONE_WITHIN = 15_000;
+const PAUSE = 100;
+/** The exit code after SIGKILL. A fault may kill the container, and with it the command that injects the fault. */
+const ENDED_WITH_CONTAINER = 137;
+
+/** @throws DrillNotApplicable */
+export async function clusterFault(
+  cluster: DrilledCluster,
+  name: DrillName,
+  drilled: ActiveDrill,
+): Promise<Fault> {
+  if (isDatabaseDrill(name)) return databaseFault(name, serverContainers(cluster, drilled), drilled);
+  switch (name) {
+    case 'kill-instance':
+      return killInstance(cluster, victimOf(drilled, isReady));
+    case 'restart':
+      return restart(drilled);
+    case 'scale':
+      return scale(drilled);
+    case 'kill-controller':
+      return { act: () => killLeader(cluster.client, drilled.interrupted) };
+    case 'lose-disk':
+      return loseDisk(({ id }) => clusterDisk(cluster, id, drilled.interrupted), drilled);
+    case 'kill-migrator':
+      return migratorFault(drilled);
+    case 'kill-ledger':
+      return killLedger(cluster, drilled);
+    case 'drain-node':
+      return drainNode(cluster, drilled);
+    case 'bad-release':
+      return badRelease(cluster, drilled);
+    case 'freeze-instance':
+      throw new DrillNotApplicable('an instance on a cluster cannot be frozen from here');
+  }
+}
+
+function isReady(instance: InstanceStatus): instance is InstanceStatus {
+  return instance.state === 'ready';
+}
+
+function killInstance({ client, namespace, load }: DrilledCluster, { id, address }: InstanceStatus): Fault {
+  return {
+    act: async () => {
+      const pod = { namespace, name: id };
+      if ((await client.get(RESOURCE_TYPES.Pod, pod)) === undefined)
+        return `${id} was gone before it could be killed`;
+      await client.remove(RESOURCE_TYPES.Pod, pod, { gracePeriodSeconds: 0 });
+      // A worker has no address to wait on.
+      if (address === '') return undefined;
+      const limit = AbortSignal.timeout(GONE_WITHIN);
+      while (!limit.aborted && !(await load.ask('isUnreachable', address))) await sleep(PAUSE);
+      return undefined;
+    },
+    isNoticed: (status) => instancesOf(status).every((one) => one.id !== id),
+  };
+}
+
+function serverContainers(
+  { client, namespace }: DrilledCluster,
+  { interrupted }: ActiveDrill,
+): ServerProcesses {
+  const containerOf = (name: string): KilledContainer => ({
+    pod: { namespace, name },
+    container: 'database',
+  });
+  return {
+    kill: ({ id }) => killContainer(client, containerOf(id), interrupted),
+    suffer: async ({ id }, fault) => {
+      const code = await client.exec({ ...containerOf(id), command: fault('container') });
+      if (code === 0 || code === ENDED_WITH_CONTAINER) return undefined;
+      return `the processes of ${id} could not be reached: ${code === undefined ? 'no exit code' : `exit code ${code}`}`;
+    },
+  };
+}
+
+/** Kills all of the ledger's pods, because any of them may be the active sequencer. */
+async function killLedger({ client, app, namespace }: DrilledCluster, drilled: ActiveDrill): Promise<Fault> {
+  const labelSelector = Object.entries(selectorOf(app.name, 'ledger'))
+    .map((label) => label.join('='))
+    .join();
+  const { items } = await client.list(RESOURCE_TYPES.Pod, { namespace, labelSelector });
+  if (items.length === 0) throw new DrillNotApplicable('the ledger does not run');
+  const kill = ({ metadata: pod }: KubeObject): Promise<string | undefined> =>
+    killContainer(client, { pod, container: 'ledger' }, drilled.interrupted);
+  return { act: () => untilWritten(items.map(kill), drilled) };
+}
+
+async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise<Fault> {
+  const { client, app, namespace, load } = cluster;
+  const place = { client, app, namespace };
+  const node = await drainedNode(place, load.node);
+  if (node === undefined)
+    throw new DrillNotApplicable('there are no two nodes that take pods, with instances on one of them');
+  const drained = async (): Promise<string | undefined> => {
+    await setSchedulable(client, node, false);
+    const limit = AbortSignal.any([drilled.interrupted, AbortSignal.timeout(drilled.patience)]);
+    return (await evictFrom(place, node, limit)) ?? (await untilHealthy(drilled)).problem;
+  };
+  return {
+    act: () =>
+      withUndo(
+        registerUndo(['drill', '--release-node', node, ...drilled.options], drilled.target.env),
+        drained,
+        `${node} takes no pods yet: kubectl uncordon ${node}`,
+      ),
+  };
+}

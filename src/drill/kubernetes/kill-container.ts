@@ -1,0 +1,78 @@
+/** Kills all processes in one of Holdfast's own containers at once, as a crash would. */
+import { sleep } from '../../base/sleep.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { RESOURCE_TYPES, type KubeObject, type ObjectRef } from '../../kube/kube-object.ts';
+import type { Lease } from '../../kube/lease.ts';
+import { CONTROLLER_LEASE } from '../../platform/kubernetes/objects/names.ts';
+import type { Pod } from '../../platform/kubernetes/observe/kinds.ts';
+
+export interface KilledContainer {
+  readonly pod: ObjectRef;
+  readonly container: string;
+}
+
+/** PID 1 cannot be killed from inside the container. It is tini, which exits when its child dies. */
+const KILL_ALL = ['/bin/sh', '-c', 'kill -9 -1'];
+const PAUSE = 100;
+/** How long the kubelet may take to report the exit, in ms. */
+const ENDED_WITHIN = 15_000;
+/** How long a new leader may take, which includes the expiry of the old lease, in ms. */
+const ELECTION_TIMEOUT = 60_000;
+
+/** @returns a description of what went wrong, if anything */
+export async function killContainer(
+  client: KubeClient,
+  { pod, container }: KilledContainer,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const before = await runIdOf(client, { pod, container });
+  await client.exec({ pod, container, command: KILL_ALL });
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(ENDED_WITHIN)]);
+  while (!limit.aborted) {
+    if ((await runIdOf(client, { pod, container })) !== before) return undefined;
+    await sleep(PAUSE);
+  }
+  return `the container ${container} of ${pod.name} could not be killed`;
+}
+
+/** Returns a value that changes whenever the container exits or restarts. */
+async function runIdOf(client: KubeClient, { pod, container }: KilledContainer): Promise<string> {
+  const found = await client.get<Pod>(RESOURCE_TYPES.Pod, pod);
+  const status = found?.status?.containerStatuses?.find(({ name }) => name === container);
+  return JSON.stringify([found?.metadata.uid, status?.state?.running, status?.restartCount]);
+}
+
+const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=controller';
+
+/** Kills the leading controller. Resolves once there is a leader again, or with a description of what went wrong. */
+export async function killLeader(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
+  const pod = await leaderOf(client);
+  if (pod === undefined) return 'no controller leads';
+  const problem = await killContainer(client, { pod, container: 'controller' }, signal);
+  return problem ?? (await untilLeaderElected(client, pod, signal));
+}
+
+async function leaderOf(client: KubeClient): Promise<ObjectRef | undefined> {
+  const { items } = await client.list<KubeObject>(RESOURCE_TYPES.Pod, { labelSelector: CONTROLLER });
+  const namespace = items[0]?.metadata.namespace;
+  if (namespace === undefined) return undefined;
+  const lease = await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE });
+  const name = lease?.spec?.holderIdentity ?? '';
+  return name === '' ? undefined : { namespace, name };
+}
+
+async function untilLeaderElected(
+  client: KubeClient,
+  { namespace }: ObjectRef,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const renewed = async (): Promise<string | undefined> =>
+    (await client.get<Lease>(RESOURCE_TYPES.Lease, { namespace, name: CONTROLLER_LEASE }))?.spec?.renewTime;
+  const last = await renewed();
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(ELECTION_TIMEOUT)]);
+  while (!limit.aborted) {
+    if ((await renewed()) !== last) return undefined;
+    await sleep(PAUSE);
+  }
+  return 'no controller leads any more';
+}

@@ -1,0 +1,94 @@
+/** The fault that each drill injects on this machine. */
+import type { InstanceStatus } from '../../platform/status.ts';
+import type { DrillName } from '../drills.ts';
+import { databaseFault, isDatabaseDrill, migratorFault, type ServerProcesses } from '../faults/database.ts';
+import {
+  DrillNotApplicable,
+  instancesOf,
+  restart,
+  untilWritten,
+  victimOf,
+  type ActiveDrill,
+  type Fault,
+} from '../faults/fault.ts';
+import { loseDisk } from '../faults/lose-disk.ts';
+import { scale } from '../faults/scale.ts';
+import { standStill } from '../passing-faults.ts';
+import { machineDisk } from './disk.ts';
+import { killController, type ControlledApp } from './kill-controller.ts';
+import { injectFault, killAll, unreachable } from './processes.ts';
+
+/** @throws DrillNotApplicable */
+export function machineFault(
+  place: ControlledApp,
+  name: DrillName,
+  drilled: ActiveDrill,
+): Fault | Promise<Fault> {
+  if (isDatabaseDrill(name)) return databaseFault(name, PROCESSES, drilled);
+  switch (name) {
+    case 'kill-instance':
+      return killInstance(victimOf(drilled, isVictim));
+    case 'freeze-instance': {
+      const { pid } = victimOf(drilled, isVictim);
+      return { act: () => injectFault(pid, standStill) };
+    }
+    case 'restart':
+      return restart(drilled);
+    case 'scale':
+      return scale(drilled);
+    case 'kill-controller':
+      return killController(place, drilled);
+    case 'lose-disk':
+      return loseDisk((member) => machineDisk(place.state, member.id, pidOf(member)), drilled);
+    case 'kill-migrator':
+      return migratorFault(drilled);
+    case 'kill-ledger':
+      return killLedger(drilled);
+    case 'drain-node':
+    case 'bad-release':
+      throw new DrillNotApplicable('only a cluster has nodes and images: name its context with --context');
+  }
+}
+
+type Victim = InstanceStatus & { readonly pid: number };
+
+function killInstance({ id, pid, address, incarnation }: Victim): Fault {
+  return {
+    act: async () => {
+      killAll(pid);
+      // A worker has no address to wait on.
+      if (address !== '') await unreachable(address);
+      return undefined;
+    },
+    isNoticed: (status) =>
+      instancesOf(status).some((one) => one.id === id && one.incarnation !== incarnation),
+  };
+}
+
+function isVictim(instance: InstanceStatus): instance is Victim {
+  return instance.state === 'ready' && instance.pid !== null;
+}
+
+const PROCESSES: ServerProcesses = {
+  kill: async (server) => {
+    killAll(pidOf(server));
+    return undefined;
+  },
+  suffer: (server, fault) => injectFault(pidOf(server), fault),
+};
+
+function killLedger(drilled: ActiveDrill): Fault {
+  const pid = pidOf({ id: 'the ledger', ...drilled.status.ledger });
+  return {
+    act: () => {
+      killAll(pid);
+      return untilWritten([], drilled);
+    },
+    isNoticed: ({ ledger }) => ledger?.pid !== pid,
+  };
+}
+
+function pidOf({ id, pid }: { readonly id: string; readonly pid?: number }): number {
+  if (pid === undefined) throw new DrillNotApplicable(`${id} does not run`);
+  return pid;
+}

@@ -1,0 +1,118 @@
+/** Runs one drill: starts the users and the numbered writes, injects the fault, and collects the results. */
+import { hasSeveralServers } from '../app/several-servers.ts';
+import { defined } from '../base/defined.ts';
+import { messageOf, OperationError } from '../base/errors.ts';
+import { sleep } from '../base/sleep.ts';
+import { DRILL_SCHEMA } from '../database/accounts.ts';
+import { outlook } from '../database/replication/outlook.ts';
+import { Interrupted } from '../load/interrupted.ts';
+import type { Status } from '../platform/status.ts';
+import { checkedWrites } from './checked-writes.ts';
+import type { Drill } from './drills.ts';
+import { DrillNotApplicable, type ActiveDrill, type DrillEnvironment, type Fault } from './faults/fault.ts';
+import { untilHealthy } from './health.ts';
+import { LedgerWrites } from './ledger-writes.ts';
+import { hasPassed, type Shown } from './report.ts';
+import { runDrill } from './run-drill.ts';
+import { whatMoved, whatWasLost } from './what-moved.ts';
+import type { Writes } from './writes.ts';
+
+/** How long to wait for a standby before the fault, in ms. */
+const STANDBY_TIMEOUT = 60_000;
+const POLL_INTERVAL = 100;
+
+/** This is enough for every instance to have some users, and a light load for any machine. */
+export const USERS = 40;
+
+/** @throws DrillNotApplicable before anything has been done */
+export async function runOneDrill(drill: Drill, environment: DrillEnvironment): Promise<Shown> {
+  const { load } = environment;
+  // Each drill starts new users, because an earlier drill may have lost sessions.
+  const problems = await load.startUsers(USERS);
+  try {
+    if (problems.length > 0)
+      throw new OperationError(`users can't start, so nothing was done:\n  ${problems.join('\n  ')}`);
+    return await withWrites(drill, environment);
+  } finally {
+    await load.endUsers();
+  }
+}
+
+async function withWrites(drill: Drill, environment: DrillEnvironment): Promise<Shown> {
+  const { status, problem } = await untilHealthy(environment);
+  if (status === undefined || problem !== undefined)
+    throw new OperationError(`nothing was done: ${problem ?? 'its status is not known'}`);
+  const writes = await writesFor(drill, status, environment);
+  const drilled: ActiveDrill = { ...environment, status, ...defined({ writes }) };
+  const fault = await environment.faultFor(drill.name, drilled);
+  let shown: Shown | undefined;
+  try {
+    await writes?.start(environment.interrupted);
+    shown = await injectAndObserve(drill, fault, drilled);
+    return shown;
+  } finally {
+    const note = await fault.finish?.(shown !== undefined && hasPassed(shown)).catch(messageOf);
+    if (note !== undefined) environment.target.notify(`  ${note}`);
+    // A failed cleanup must not hide the drill's result.
+    await writes?.end(environment.interrupted).catch((error: unknown) => {
+      environment.target.notify(
+        `  the schema ${DRILL_SCHEMA} is left to the next drill: ${messageOf(error)}`,
+      );
+    });
+  }
+}
+
+async function writesFor(
+  { writesTo }: Drill,
+  status: Status,
+  environment: DrillEnvironment,
+): Promise<Writes | undefined> {
+  if (writesTo === undefined) return undefined;
+  if (writesTo === 'database') {
+    await untilSafe(status, environment);
+    return environment.database?.newWrites();
+  }
+  if (status.ledger === undefined) throw new DrillNotApplicable('the application has no ledger');
+  return new LedgerWrites(await environment.ledger());
+}
+
+/** Waits for a standby. The servers are ready slightly before one of them can be promoted. */
+async function untilSafe({ database }: Status, { lease, interrupted }: DrillEnvironment): Promise<void> {
+  if (!hasSeveralServers(database)) return;
+  const limit = AbortSignal.any([interrupted, AbortSignal.timeout(STANDBY_TIMEOUT)]);
+  for (;;) {
+    const { isSafe, sentence } = outlook(database.topology, await lease());
+    if (isSafe) return;
+    if (interrupted.aborted) throw new Interrupted();
+    if (limit.aborted) throw new OperationError(`nothing was done: ${sentence}`);
+    await sleep(POLL_INTERVAL);
+  }
+}
+
+async function injectAndObserve(drill: Drill, fault: Fault, environment: ActiveDrill): Promise<Shown> {
+  const { target, load, steps, calm, writes, status: before } = environment;
+  let after = before;
+  const outcome = await runDrill({
+    drill,
+    load,
+    calm,
+    users: USERS,
+    steps,
+    harm: fault.act,
+    recovery: async () => {
+      const notRecovered = await fault.recover?.();
+      if (notRecovered !== undefined) return notRecovered;
+      const { status, problem } = await untilHealthy(environment, fault.isNoticed);
+      after = status ?? before;
+      return problem;
+    },
+    progress: (text) => target.notify(`  ${text}`),
+    signal: target.interrupted,
+  });
+  const { found = { moved: [], lost: [] } } = fault;
+  const moved = [...whatMoved(before, after), ...found.moved];
+  const written = await checkedWrites(drill, writes, environment.interrupted);
+  const lost = [...whatWasLost(before, after), ...found.lost, ...written.lost];
+  const atRest = outcome.notBack === undefined ? fault.wrongAtRest?.(after) : undefined;
+  return { ...written, drill, outcome, moved, lost, wrong: [...written.wrong, ...(atRest ?? [])] };
+}

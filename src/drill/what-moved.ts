@@ -1,0 +1,55 @@
+/** Compares the status before and after a drill, to report what has moved and what was lost. Pure. */
+import type { ServiceStatus, Status } from '../platform/status.ts';
+import { SLOTS } from '../protocol/slot.ts';
+
+export function whatMoved(before: Status, after: Status): string[] {
+  const services = after.services.flatMap((service) => movedIn(earlier(before, service.name), service));
+  return [...services, ...movedWrites(before, after)];
+}
+
+function movedWrites(before: Status, { database }: Status): string[] {
+  const [was, now] = [before.database.members, database.members].map((members) =>
+    members?.find(({ role }) => role === 'primary'),
+  );
+  if (was === undefined || now === undefined || (was.id === now.id && was.pid === now.pid)) return [];
+  return [was.id === now.id ? `${now.id} was started again` : `${now.id} takes the writes, after ${was.id}`];
+}
+
+/** Returns the session losses that the application itself has recorded. */
+export function whatWasLost(before: Status, after: Status): string[] {
+  return after.services.flatMap(({ name, epoch, lost }) => {
+    const known = earlier(before, name)?.epoch ?? epoch ?? 0;
+    return lost === undefined || lost.epoch <= known
+      ? []
+      : [`${name}: the sessions of ${percent(lost.slots / SLOTS)} of its users, since nobody else had them`];
+  });
+}
+
+function movedIn(before: ServiceStatus | undefined, { instances }: ServiceStatus): string[] {
+  const known = new Map(before?.instances.map((instance) => [instance.id, instance]));
+  const now = instances.flatMap(({ id, incarnation, share }) => {
+    const was = known.get(id);
+    known.delete(id);
+    const users = shareWords(was?.share, share);
+    if (was === undefined) return [`${id} is new${users}`];
+    if (was.incarnation !== incarnation) return [`${id} was replaced${users}`];
+    return users === '' ? [] : [`${id} runs on${users}`];
+  });
+  return [...now, ...[...known.keys()].map((id) => `${id} has ended`)];
+}
+
+/** A smaller change of a share is not worth reporting. */
+const SAME_SHARE = 0.01;
+
+function shareWords(before = 0, after = 0): string {
+  if (Math.abs(before - after) < SAME_SHARE) return '';
+  return `; it has ${percent(after)} of the users, after ${percent(before)}`;
+}
+
+function percent(share: number): string {
+  return `${Math.round(share * 100)} %`;
+}
+
+function earlier({ services }: Status, name: string): ServiceStatus | undefined {
+  return services.find((service) => service.name === name);
+}

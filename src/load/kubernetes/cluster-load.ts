@@ -1,0 +1,91 @@
+/** Runs the virtual users in a pod of the application's cluster, and controls them through the API server. */
+import { randomBytes } from 'node:crypto';
+import type { App } from '../../app/model.ts';
+import { abortable } from '../../base/abortable.ts';
+import type { Target } from '../../client/app-client.ts';
+import type { KubeClient } from '../../kube/kube-client.ts';
+import { namesOf } from '../../platform/kubernetes/objects/names.ts';
+import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
+import { Interrupted } from '../interrupted.ts';
+import { CALL_TOKEN } from '../remote/calls-api.ts';
+import type { Play, PlayCalls } from '../remote/play-calls.ts';
+import { remoteCalls, type Ask } from '../remote/remote-calls.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import { startLoadPod, type LoadPod } from './load-pod.ts';
+
+const TOKEN_BYTES = 24;
+
+export interface ClusterUsers extends Omit<Play, 'url'> {
+  readonly client: KubeClient;
+  readonly object: AppObject;
+  readonly app: App;
+}
+
+export interface ClusterLoad {
+  readonly ask: Ask<PlayCalls>;
+  /** The scenario as the pod runs it. */
+  readonly scenario: Scenario;
+  /** The node that the pod runs on. */
+  readonly node: string | undefined;
+}
+
+/**
+ * Starts the pod and calls `work` once the users exist in the database. However it ends, the users and the pod are
+ * removed.
+ */
+export async function withClusterLoad<Result>(
+  { scenario, isGuessed, ...cluster }: ClusterUsers,
+  target: Target,
+  work: (load: ClusterLoad) => Promise<Result>,
+): Promise<Result> {
+  target.notify('starting the pod that generates the load');
+  if (scenario.note !== undefined) target.notify(scenario.note);
+  const { interrupted, hurried } = target;
+  const token = randomBytes(TOKEN_BYTES).toString('base64url');
+  // Traffic inside the cluster is plain HTTP, even where real users get HTTPS.
+  const play: Play = { scenario, isGuessed, url: `http://${namesOf(cluster.app.name).router}` };
+  const files = { token, 'play.json': JSON.stringify(play) };
+  const pod = await startLoadPod({ ...cluster, files, signal: interrupted }).catch((error: unknown) => {
+    throw interrupted.aborted ? new Interrupted() : error;
+  });
+  try {
+    const ask = remoteCalls<PlayCalls>((path, body) => pod.send(path, body, { [CALL_TOKEN]: token }));
+    return await withPodSession({ ask, pod, interrupted, hurried }, (load) => {
+      target.notify(`scenario: ${load.scenario.source}`);
+      return work(load);
+    });
+  } finally {
+    await pod.remove();
+  }
+}
+
+interface PodSession extends Pick<Target, 'interrupted' | 'hurried'> {
+  readonly ask: Ask<PlayCalls>;
+  readonly pod: LoadPod;
+}
+
+async function withPodSession<Result>(
+  { ask, pod, interrupted, hurried }: PodSession,
+  work: (load: ClusterLoad) => Promise<Result>,
+): Promise<Result> {
+  // This call is polled continuously, which also tells the pod that its client is still alive.
+  const over = ask('over');
+  over.catch(() => undefined);
+  const finish = (): void => void ask('finish').catch(() => undefined);
+  interrupted.addEventListener('abort', finish);
+  try {
+    const scenario = await ask('begin');
+    const result = await work({ ask, scenario, node: pod.node });
+    finish();
+    await over;
+    return result;
+  } catch (error) {
+    // After an interrupt, the error only says that the last call was cancelled.
+    throw interrupted.aborted ? new Interrupted() : error;
+  } finally {
+    interrupted.removeEventListener('abort', finish);
+    finish();
+    // A second Ctrl-C does not wait for the users to log out. The pod finishes that by itself.
+    await abortable(over, hurried).catch(() => undefined);
+  }
+}

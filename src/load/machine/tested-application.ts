@@ -1,0 +1,94 @@
+/** Describes an application on this machine for a load test: its URL, its database and its processes. */
+import { loadApp } from '../../app/load.ts';
+import type { App } from '../../app/model.ts';
+import { UserError } from '../../base/errors.ts';
+import type { Part } from '../../base/process-usage.ts';
+import type { Target } from '../../client/app-client.ts';
+import { localDatabase } from '../../client/local-database.ts';
+import { connectMachine, type MachineClient } from '../../client/machine/machine-client.ts';
+import type { AppStatus } from '../../controller/control.ts';
+import { adminUser, migratorUser } from '../../database/accounts.ts';
+import { componentsOf } from '../../platform/components.ts';
+import { answeredScenario } from '../answered-steps.ts';
+import { readyStatus, requireForTests, withCount, type LoadTestOptions } from '../preconditions.ts';
+import { defaultScenario } from '../scenario/default-scenario.ts';
+import { findScenario } from '../scenario/find-scenario.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+
+export interface TestedApplication {
+  /** The URL that real users use. */
+  readonly url: string;
+  /** Returns the current processes. The load may add instances or crash a server. */
+  readonly parts: () => Promise<readonly Part[]>;
+  readonly database?: TestedDatabase;
+}
+
+/** Both URLs contain passwords. */
+export interface TestedDatabase {
+  /** The URL of an account that may change rows. */
+  readonly writer: string;
+  /** The URL of an account that sees all connections. */
+  readonly watcher: string;
+  /** The services' accounts, if each service has its own. */
+  readonly accounts?: readonly string[];
+}
+
+/** @throws UserError when the application is not running or not ready */
+export async function testedApplication(
+  app: App,
+  client: MachineClient,
+  target: Target,
+): Promise<TestedApplication> {
+  const status = await readyStatus(client, target);
+  const { url } = status;
+  if (url === null) throw new UserError('the application has no URL, so it has no users');
+  const { folder } = client.location;
+  // The controller may be restarting.
+  const parts = async (): Promise<Part[]> =>
+    processesOf((await client.status().catch(() => undefined)) ?? status);
+  if (app.database === undefined) return { url, parts };
+  const as = (user: string): ReturnType<typeof localDatabase> =>
+    localDatabase(app, folder, { user, shell: target.env });
+  const [{ url: writer }, { url: watcher, accounts }] = [await as(migratorUser), await as(adminUser)];
+  const database = { writer, watcher, ...(accounts === undefined ? {} : { accounts }) };
+  return { url, parts, database };
+}
+
+function processesOf(status: AppStatus): Part[] {
+  const instances = status.services.flatMap(({ name: service, instances }) =>
+    instances.map(({ id, pid }) => ({ name: id, service, pid })),
+  );
+  const components = componentsOf(status).flatMap(
+    ({ name, pid, members }) => members?.map(({ id, pid }) => ({ name: id, pid })) ?? [{ name, pid }],
+  );
+  return [...instances, ...components].flatMap(({ pid, ...about }) =>
+    typeof pid === 'number' ? [{ ...about, pids: [pid] }] : [],
+  );
+}
+
+export interface MachineTest {
+  readonly app: App;
+  readonly file: string;
+  readonly client: MachineClient;
+  readonly tested: TestedApplication;
+  readonly scenario: Scenario;
+}
+
+/**
+ * @param warning says what the test does to the application
+ * @throws UserError when the application is not marked for tests, is not ready, or has no scenario
+ */
+export async function prepareMachineTest(
+  target: Target,
+  options: LoadTestOptions,
+  warning: string,
+): Promise<MachineTest> {
+  const { app, file, folder } = await loadApp(target.app, target.cwd);
+  requireForTests(app, options.yes, warning);
+  const found = await findScenario(options, { folder, cwd: target.cwd });
+  const client = await connectMachine(target);
+  const tested = await testedApplication(app, client, target);
+  const scenario = found ?? (await answeredScenario(defaultScenario(app), tested.url));
+  target.notify(`scenario: ${scenario.source}`);
+  return { app, file, client, tested, scenario: withCount(scenario, options) };
+}

@@ -1,0 +1,53 @@
+/** The checks and options that `capacity` and `drill` share on both platforms. */
+import type { App } from '../app/model.ts';
+import { UserError } from '../base/errors.ts';
+import { pollUntil } from '../base/poll.ts';
+import type { AppClient, Target } from '../client/app-client.ts';
+import { describeProblems } from '../client/problems.ts';
+import type { AppStatus } from '../controller/control.ts';
+import type { ScenarioChoice } from './scenario/find-scenario.ts';
+import type { Scenario } from './scenario/scenario.ts';
+
+export interface LoadTestOptions extends ScenarioChoice {
+  /** Overrides the scenario's user count. */
+  readonly users?: number;
+  /** Also runs on an installation without `testing: true`. */
+  readonly yes?: boolean;
+}
+
+/** How long to wait for a change that is in progress, in ms. */
+const READY_TIMEOUT = 30_000;
+
+/**
+ * @param what says what the test does to the application
+ * @throws UserError unless the file has `testing: true` or `yes` is set
+ */
+export function requireForTests({ name, testing }: App, yes: boolean | undefined, what: string): void {
+  if (testing || yes === true) return;
+  throw new UserError(
+    `${name} isn't marked as an installation to test, and ${what}. ` +
+      'If nobody needs it now, write `testing: true` into its file, or add --yes.',
+  );
+}
+
+/** Waits until the application is ready, because nothing can be measured during a change. @throws UserError */
+export async function readyStatus(client: AppClient, target: Target): Promise<AppStatus> {
+  let last: AppStatus | undefined;
+  const ready = async (): Promise<AppStatus | undefined> => {
+    last = await client.status();
+    return last?.state === 'ready' ? last : undefined;
+  };
+  const status = await pollUntil(ready, {
+    interval: client.pace,
+    timeout: READY_TIMEOUT,
+    signal: target.interrupted,
+  });
+  if (status !== undefined) return status;
+  throw new UserError(
+    last === undefined ? 'the application is still starting' : describeProblems(last, target),
+  );
+}
+
+export function withCount(scenario: Scenario, { users: count }: LoadTestOptions): Scenario {
+  return count === undefined ? scenario : { ...scenario, users: { ...scenario.users, count } };
+}

@@ -1,0 +1,73 @@
+/**
+ * The components that Holdfast runs around an application's services. Progress, `status`, events and load tests all
+ * iterate over this list, so a new component needs a schema in `status.ts` and an entry here. Pure.
+ */
+import type { ComponentName, ContractStatus, MemberStatus, Status } from './status.ts';
+
+interface Description {
+  /** Shown in `status`, after the state. */
+  readonly detail: string;
+  /** Shown in the progress display once it is ready. The default is `detail`. */
+  readonly whenReady?: string;
+}
+
+interface Definition {
+  /** Returns undefined when the application does not have the component. */
+  readonly describe: (status: Status) => Description | undefined;
+  /** It becomes ready after the services, and is therefore listed after them in the progress display. */
+  readonly followsServices?: true;
+  /** It counts as ready whenever it serves, even while one of its servers is being replaced. */
+  readonly isReadyWhileChanging?: true;
+}
+
+const DEFINITIONS: Readonly<Record<ComponentName, Definition>> = {
+  database: {
+    describe: ({ database: { topology, address = '' } }) =>
+      topology === 'none'
+        ? undefined
+        : { detail: `${topology}, ${address}`, whenReady: `MariaDB at ${address}` },
+    isReadyWhileChanging: true,
+  },
+  migrations: {
+    describe({ migrations: { state, applied, pending } }) {
+      if (state === 'none') return undefined;
+      // The counts are unknown when the files are in an image.
+      const detail = applied + pending === 0 ? '' : `${applied} applied, ${pending} pending`;
+      return { detail, whenReady: applied === 0 ? 'applied' : `${applied} applied` };
+    },
+    isReadyWhileChanging: true,
+  },
+  ledger: { describe: ({ ledger }) => ledger && { detail: ledger.address ?? '' } },
+  router: { describe: ({ url }) => ({ detail: url ?? '' }), followsServices: true },
+};
+
+/** The names of all components, in the order in which they start. */
+export const COMPONENT_NAMES = Object.keys(DEFINITIONS) as readonly ComponentName[];
+
+export interface Component extends Required<Description> {
+  readonly name: ComponentName;
+  readonly state: string;
+  readonly problem?: string;
+  readonly pid?: number;
+  readonly members?: readonly MemberStatus[];
+  readonly contract?: ContractStatus;
+  readonly isReady: boolean;
+  readonly followsServices: boolean;
+}
+
+/** Returns the components that an application has, in a uniform shape. */
+export function componentsOf(status: Status): Component[] {
+  return COMPONENT_NAMES.flatMap((name) => {
+    const { describe, followsServices = false, isReadyWhileChanging = false } = DEFINITIONS[name];
+    const [own, description] = [status[name], describe(status)];
+    if (own === undefined || description === undefined) return [];
+    const isSettled = isReadyWhileChanging || status.waiting.every(({ part }) => part !== name);
+    const isReady = isSettled && (own.state === 'ready' || own.state === 'applied');
+    return [{ ...own, name, whenReady: description.detail, ...description, isReady, followsServices }];
+  });
+}
+
+/** Whether a component in this state is unlikely to recover by waiting. */
+export function isFailedState(state: string | undefined): boolean {
+  return state === 'failed' || state === 'held';
+}
