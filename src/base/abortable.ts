@@ -1,4 +1,7 @@
-/** Waits for what takes no signal, but no longer than the signal allows. @throws its reason */
+/**
+ * Waits for a promise that takes no signal, but only until the signal is aborted.
+ * @throws the signal's reason
+ */
 export async function abortable<T>(done: Promise<T>, signal: AbortSignal): Promise<T> {
   const { promise, reject } = Promise.withResolvers<never>();
   const giveUp = (): void => reject(signal.reason);

@@ -1,4 +1,4 @@
-/** Restart delays in ms: none for the first failure after a stable life, then doubling up to a bound. */
+/** Exponential backoff for restarts, in ms. The first crash after a stable run has no delay. Pure. */
 export interface Backoff {
   readonly first: number;
   readonly most: number;
@@ -6,25 +6,25 @@ export interface Backoff {
 
 export const RESTART_BACKOFF: Backoff = { first: 500, most: 30_000 };
 
-/** An instance that was ready for this long (ms) has had a stable life: its failures start from zero. */
+/** A process that was ready for this many ms counts as stable, and its crash count is reset. */
 export const STABLE_AFTER = 10_000;
 
-/** A process is called failed after so many deaths in a row. One death may be chance. */
+/** A process counts as failed after this many crashes in a row. A single crash may be chance. */
 export const FAILED_AFTER = 2;
 
-/** How long to wait before the next start, after `failures` deaths in a row without a stable life. */
+/** Returns the delay before the next start, after `failures` crashes in a row. */
 export function restartDelay(failures: number, { first, most }: Backoff = RESTART_BACKOFF): number {
   return failures <= 0 ? 0 : Math.min(most, first * 2 ** (failures - 1));
 }
 
-/** How long the next start is to wait yet, in ms, for what died at `since`. A clock that was set back holds nobody up. */
+/** Returns the remaining delay of a process that died at `since`, in ms. A clock that was set back causes no delay. */
 export function restartsIn(died: { readonly since: number; readonly failures: number }, now: number): number {
   const delay = restartDelay(died.failures);
   const passed = now - died.since;
   return passed < 0 ? 0 : Math.max(0, delay - passed);
 }
 
-/** The state of a process that has ended. `absent` means that its next start is due. */
+/** Returns the state of a process that has exited. `absent` means that its next start is due. */
 export function stateAfterEnd(
   died: { readonly since: number; readonly failures: number },
   now: number,
@@ -33,7 +33,7 @@ export function stateAfterEnd(
   return died.failures >= FAILED_AFTER ? 'failed' : 'starting';
 }
 
-/** Deaths in a row, with the one at `diedAt`: the first after a stable life starts the count anew. */
+/** Returns the crash count including the crash at `diedAt`. A crash after a stable run resets the count. */
 export function failuresAfter(
   { readyAt, failures }: { readonly readyAt?: number | undefined; readonly failures: number },
   diedAt: number,

@@ -1,17 +1,20 @@
-/** What a container of Holdfast's own is told by its environment. Each call throws a UserError that names the variable. */
+/** Reads settings from the environment of Holdfast's own containers. Errors are UserErrors that name the variable. */
 import { UserError } from './errors.ts';
 import { parseDuration } from './units.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** An empty variable is one that is not set. @param usual for one that may be missing */
+/**
+ * An empty variable counts as unset.
+ * @param usual the default; without one the variable is required
+ */
 export function textIn(env: Environment, name: string, usual?: string): string {
   const value = env[name] === '' ? usual : (env[name] ?? usual);
   if (value === undefined) throw new UserError(`The environment variable ${name} is missing`);
   return value;
 }
 
-/** In ms. */
+/** Returns the variable's duration in ms. */
 export function durationIn(env: Environment, name: string, usual?: string): number {
   const text = textIn(env, name, usual);
   const time = parseDuration(text);

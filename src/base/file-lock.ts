@@ -1,7 +1,7 @@
 /**
- * A lock that is the kernel's (flock on an open file): it ends with the processes that have the file open,
- * however they end. Node has no call for it: flock(1) locks the open file that it inherits, and the lock
- * stays with our end of it.
+ * File locks with flock(2). The kernel releases such a lock when the last process that has the file open exits, however
+ * it exits. Node has no binding for the call, so flock(1) locks a descriptor that it inherits, and the lock stays with
+ * ours.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,21 +10,22 @@ import { OperationError } from './errors.ts';
 import { requireProgram } from './programs.ts';
 
 export interface LockRequest {
-  /** The file; made when it is missing. */
+  /** The lock file, which is created if it is missing. */
   readonly path: string;
-  /** Where flock(1) is looked for, as in PATH. */
+  /** Where to look for flock(1), in the format of PATH. */
   readonly searchPath: string;
-  /** How long to wait for another that holds it, in whole seconds; 0 asks once. */
+  /** How long to wait for the current holder, in whole seconds. 0 tries once. */
   readonly waitSeconds: number;
   readonly signal?: AbortSignal;
 }
 
-/** flock(1)'s exit code for "somebody else has it", chosen by us. */
+/** The exit code that flock(1) is told to use when the lock is held. */
 const TAKEN = 75;
 
 /**
- * The file, locked as long as it is open here or in a child that inherited it; undefined when another
- * has it. @throws UserError when flock(1) is not installed
+ * Returns the open file, which stays locked while it is open here or in a child. Returns undefined when the lock is
+ * held.
+ * @throws UserError when flock(1) is not installed
  */
 export async function lockFile(request: LockRequest): Promise<FileHandle | undefined> {
   const program = requireProgram('flock', request.searchPath);

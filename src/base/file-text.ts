@@ -1,8 +1,8 @@
-/** The text of a small file that somebody saved with an editor. Pure. */
+/** Decodes a small text file that a person has saved with an editor. Pure. */
 
 /**
- * UTF-8, or UTF-16 whose byte order mark says so, as some editors and shells of Windows save it; the mark is no part of
- * the text. Undefined for anything else: a guess would be another text without a word.
+ * Decodes UTF-8, or UTF-16 with a byte order mark, which some Windows editors and shells write. The mark is dropped.
+ * Returns undefined for anything else, because guessing would silently change the text.
  */
 export function fileText(content: Uint8Array): string | undefined {
   try {
@@ -13,7 +13,7 @@ export function fileText(content: Uint8Array): string | undefined {
   }
 }
 
-/** The encoding that the first bytes of a file announce. */
+/** Returns the encoding that a file's byte order mark announces. */
 export function encodingOf([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';

@@ -1,10 +1,10 @@
-/** Small state kept in files: readers see the old content or the new one, never a part, also after a power cut. */
+/** Stores small state in files. A reader sees either the old or the new content, even after a power cut. */
 import { randomBytes } from 'node:crypto';
 import { open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errorCode } from './errors.ts';
 
-/** Replaces a file's content atomically and durably; readable by its owner only. */
+/** Replaces a file's content atomically and durably. Only its owner can read the file. */
 export async function writeFileSafely(path: string, content: string): Promise<void> {
   await replaceFile(path, content);
   await syncFolder(dirname(path));
@@ -18,7 +18,7 @@ export async function replaceFile(path: string, content: string): Promise<void> 
     await file.writeFile(content);
     await file.sync();
   } catch (error) {
-    // On a full disk each attempt would leave a file behind.
+    // On a full disk each attempt would otherwise leave a temporary file behind.
     await rm(next, { force: true });
     throw error;
   } finally {
@@ -41,7 +41,7 @@ export async function writeJson(path: string, value: unknown): Promise<void> {
   await writeFileSafely(path, `${JSON.stringify(value, undefined, 2)}\n`);
 }
 
-/** A file's text, or undefined when there is none. */
+/** Returns a file's text, or undefined when it does not exist. */
 export async function readIfThere(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
@@ -51,12 +51,12 @@ export async function readIfThere(path: string): Promise<string | undefined> {
   }
 }
 
-/** Removes a file; none there is fine. */
+/** Removes a file if it exists. */
 export async function removeFile(path: string): Promise<void> {
   await rm(path, { force: true });
 }
 
-/** Whether an error of the file system says that there is no such file. */
+/** Whether a file system error means that the file does not exist. */
 export function isMissing(error: unknown): boolean {
   return ['ENOENT', 'ENOTDIR'].includes(errorCode(error) ?? '');
 }

@@ -1,28 +1,31 @@
-/** Numbers and lists as people write them. Pure. */
+/** Formats numbers, lists and durations for people. Pure. */
 
-/** `1 session`, `2 sessions`. @param many the word for several; with an s if it is not said */
+/**
+ * Returns `1 session` or `2 sessions`.
+ * @param many the plural; the default appends an s
+ */
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
-/** So many names are listed; more are only counted. */
+/** This many names are listed, and the rest are only counted. */
 const NAMES_LISTED = 5;
 
-/** `login-1, login-2 and login-3`; of many the first ones and how many there are besides. */
+/** Returns `login-1, login-2 and login-3`. A long list ends in `and 4 more`. */
 export function listed(names: readonly string[]): string {
   const more = names.length - NAMES_LISTED;
   const parts = more > 1 ? [...names.slice(0, NAMES_LISTED), `${more} more`] : names;
   return parts.length < 2 ? parts.join('') : `${parts.slice(0, -1).join(', ')} and ${parts.at(-1) ?? ''}`;
 }
 
-/** `0.4 s`, `12 s`, `3 min`, `2 h`. */
+/** Returns a duration such as `0.4 s`, `12 s`, `3 min` or `2 h`. */
 export function duration(ms: number): string {
   if (ms < 10_000) return `${(ms / 1000).toFixed(1)} s`;
   if (ms < 120_000) return `${Math.round(ms / 1000)} s`;
   return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`;
 }
 
-/** A text as it may go to a terminal: what would act on it is written as its number. */
+/** Escapes control and formatting characters, so that untrusted text cannot act on a terminal. */
 export function printable(text: string): string {
   return text.replaceAll(
     /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu,

@@ -1,6 +1,6 @@
 /**
- * Work that is worth doing for the latest thing only, one after the other: what comes while it is being done for an earlier
- * one, or shortly after, waits, and only the last of that has its turn.
+ * Coalesces work by key. One call runs at a time for each key. Values that arrive during a call or the pause after it
+ * replace each other, and only the latest is processed.
  */
 import { sleep } from './sleep.ts';
 
@@ -15,18 +15,21 @@ export class LatestOnly<T> {
   readonly #next = new Map<string, Turn<T>>();
   readonly #running = new Set<string>();
 
-  /** @param pauseMs between the end of one turn and the next */
+  /** @param pauseMs the pause after each call */
   constructor(work: (latest: T) => Promise<void>, pauseMs: number) {
     this.#work = work;
     this.#pauseMs = pauseMs;
   }
 
-  /** Whether something waits for its turn, or has had it just now. */
+  /** Whether a value for this key is queued, is being processed, or was processed within the pause. */
   isAtWork(key: string): boolean {
     return this.#running.has(key);
   }
 
-  /** Fulfilled when the work is done for this, or for what came after it. @throws what the work throws */
+  /**
+   * Resolves when this value, or a later one, has been processed.
+   * @throws the error of that call
+   */
   take(key: string, latest: T): Promise<void> {
     const done = this.#next.get(key)?.done ?? Promise.withResolvers<void>();
     this.#next.set(key, { latest, done });

@@ -1,9 +1,9 @@
 import { distance } from 'fastest-levenshtein';
 
 /**
- * The name most like `wrong`, for "did you mean"; undefined if none is near enough to be meant. Near is
- * at most two edits, or a third of the letters in a long name. Of equally near names the one with the
- * same letters wins, so that swapped letters are understood.
+ * Returns the name closest to `wrong`, for a "did you mean" hint, or undefined when none is close. Close means at most
+ * two edits, or a third of the letters of a long name. On a tie the name with the same letters wins, which catches
+ * swapped letters.
  */
 export function nearestName(wrong: string, names: Iterable<string>): string | undefined {
   const word = wrong.toLowerCase();

@@ -1,4 +1,4 @@
-/** Which Holdfast this process is. `package.json` is the only source of the version. */
+/** Identifies the running build of Holdfast. `package.json` is the only source of the version. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ export interface Build {
 }
 
 const PACKAGE = new URL('../../package.json', import.meta.url);
-/** `src` in a checkout, `dist` in a package. */
+/** This is `src` in a checkout and `dist` in a package. */
 const CODE = fileURLToPath(new URL('..', import.meta.url));
 
 let ownVersion: string | undefined;
@@ -22,13 +22,13 @@ export function version(): string {
   return ownVersion;
 }
 
-/** Read at the first call and then kept: a controller stays what it is when its files are replaced. */
+/** The hash is computed once and cached, so a running controller keeps its identity when its files are replaced. */
 export function ownBuild(): Build {
   ownCode ??= codeHash(CODE, readFileSync(PACKAGE, 'utf8'));
   return { version: version(), code: ownCode };
 }
 
-/** Depends on contents and relative names only, so installing the same code again restarts nothing. */
+/** The hash depends only on contents and relative names, so reinstalling the same code restarts nothing. */
 export function codeHash(folder: string, manifest: string): string {
   const hash = createHash('sha256').update(manifest);
   const add = (path: string): void => {

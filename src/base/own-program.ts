@@ -1,5 +1,8 @@
-/** The program of Holdfast itself, for processes that it starts. Whatever is compiled finds it two folders further up, too. */
-// As a whole: Node 20 keeps no compiled code.
+/**
+ * Locates Holdfast's own executable, for the processes that it starts. Compiled files must keep this depth of two
+ * folders.
+ */
+// A namespace import is needed because Node 20 does not export `getCompileCacheDir`.
 import * as modules from 'node:module';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,8 +10,8 @@ import { fileURLToPath } from 'node:url';
 export const ownProgram: string = fileURLToPath(new URL('../../bin/holdfast.js', import.meta.url));
 
 /**
- * For NODE_COMPILE_CACHE of such a process: where this one keeps its compiled code, most of which the other needs too.
- * @param otherwise where this one keeps none
+ * Returns NODE_COMPILE_CACHE for a child process, so that it shares this process's compile cache.
+ * @param otherwise the folder to use when this process has no cache
  */
 export function ownCompiledCode(otherwise: string): string {
   const ofThisVersion = (modules as Partial<typeof modules>).getCompileCacheDir?.();

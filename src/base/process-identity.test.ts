@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
-import { findMarked, identify, isAlive, MARK } from './process-identity.ts';
+import { findMarked, identify, isAlive, TAG_VARIABLE } from './process-identity.ts';
 
 test('a process is known by pid and start: the same pid with another start is somebody else', async () => {
   const child = spawn('sleep', ['20']);
@@ -22,7 +22,7 @@ test('a process without a record is found by its mark, and its children are told
   const mark = `test-${process.pid}/login-1/x`;
   const child = spawn('sh', ['-c', 'sleep 20 & echo up; wait'], {
     detached: true,
-    env: { ...process.env, [MARK]: mark },
+    env: { ...process.env, [TAG_VARIABLE]: mark },
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   const pid = child.pid ?? 0;

@@ -1,7 +1,6 @@
 /**
- * Which process is meant. A pid alone says little: it is used again after its process has ended. A pid
- * with its start time and the machine's boot names one process for ever (proc(5), field 22 of
- * /proc/PID/stat).
+ * Identifies processes safely. A pid alone is reused after its process exits. A pid together with its start time (field
+ * 22 of /proc/PID/stat, see proc(5)) and the boot id is unique forever.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 
@@ -12,8 +11,10 @@ export interface ProcessIdentity {
   readonly bootId: string;
 }
 
-/** Set in every process that Holdfast starts, so that one whose record was not written yet is found. */
-export const MARK = 'HOLDFAST_PROCESS';
+/**
+ * This variable tags every process that Holdfast starts, so that one can be found even if its pid was never recorded.
+ */
+export const TAG_VARIABLE = 'HOLDFAST_PROCESS';
 
 interface Stat {
   readonly state: string;
@@ -21,13 +22,13 @@ interface Stat {
   readonly startTicks: number;
 }
 
-/** The identity of a process that runs now; undefined when there is none, or only its zombie. */
+/** Returns the identity of a running process, or undefined when there is none or only a zombie. */
 export function identify(pid: number): ProcessIdentity | undefined {
   const stat = readStat(pid);
   return stat === undefined ? undefined : { pid, startTicks: stat.startTicks, bootId: bootId() };
 }
 
-/** Whether that very process still runs. */
+/** Whether exactly this process is still running. */
 export function isAlive(identity: ProcessIdentity): boolean {
   const found = identify(identity.pid);
   return found?.startTicks === identity.startTicks && found.bootId === identity.bootId;
@@ -35,11 +36,11 @@ export function isAlive(identity: ProcessIdentity): boolean {
 
 export interface MarkedProcess extends ProcessIdentity {
   readonly mark: string;
-  /** It leads its session: the process that was started, not one of its children. */
+  /** It is a session leader, so it is the process that Holdfast started and not one of its children. */
   readonly leads: boolean;
 }
 
-/** The processes that carry a mark with this prefix. */
+/** Returns the processes whose tag starts with this prefix. */
 export function findMarked(prefix: string): MarkedProcess[] {
   return readdirSync('/proc').flatMap((name) => {
     const pid = Number(name);
@@ -53,28 +54,28 @@ export function findMarked(prefix: string): MarkedProcess[] {
 function markOf(pid: number): string | undefined {
   try {
     const environment = readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
-    return environment.find((entry) => entry.startsWith(`${MARK}=`))?.slice(MARK.length + 1);
+    return environment.find((entry) => entry.startsWith(`${TAG_VARIABLE}=`))?.slice(TAG_VARIABLE.length + 1);
   } catch {
-    // Ended meanwhile, or another user's: not ours in either case.
+    // The process has exited or belongs to another user. In both cases it is not ours.
     return undefined;
   }
 }
 
 function readStat(pid: number): Stat | undefined {
   try {
-    // The second field is the program's name in brackets and may itself hold brackets and spaces.
+    // The second field is the program's name in parentheses, and may itself contain parentheses and spaces.
     const text = readFileSync(`/proc/${pid}/stat`, 'latin1');
     const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
     const [state = 'X', , , session, ...rest] = fields;
     if (state === 'Z' || state === 'X') return undefined;
     return { state, session: Number(session), startTicks: Number(rest[15]) };
   } catch {
-    // No such process.
+    // The process does not exist.
     return undefined;
   }
 }
 
-/** Names one start of the machine. */
+/** Returns an id that is unique to this boot of the machine. */
 export function bootId(): string {
   return readFileSync('/proc/sys/kernel/random/boot_id', 'latin1').trim();
 }

@@ -1,29 +1,29 @@
-/** What the parts of an application use of this machine, as the kernel counts it: proc(5). */
+/** Reads the CPU, memory and disk counters of an application's processes from /proc (see proc(5)). */
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Clock ticks a second in /proc: USER_HZ, 100 on every Linux that Node runs on. */
+/** This is USER_HZ, the unit of times in /proc. It is 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
 const PAGE_BYTES = 4096;
 
-/** A part that runs here, and the processes that were started for it; each leads a session of its own. */
-export interface Part {
+/** An instance or a component, with the processes that were started for it. Each of them is a session leader. */
+export interface ProcessGroup {
   readonly name: string;
-  /** Of an instance. */
+  /** The service, if this is an instance. */
   readonly service?: string;
   readonly pids: readonly number[];
 }
 
-/** Counted since the start of its processes. */
-export interface PartCounters {
+/** Counters since the start of the processes. */
+export interface GroupCounters {
   readonly name: string;
   readonly service?: string;
-  /** Seconds of one processor. */
+  /** The CPU time in seconds. */
   readonly cpu: number;
-  /** Bytes that are resident; shared pages count for each process. */
+  /** The resident memory in bytes. Shared pages count once for each process. */
   readonly memory: number;
-  /** Bytes that were written to the disk. */
+  /** The bytes written to disk. */
   readonly written: number;
-  /** For each thread, by pid and tid, for how long it ran and for how long it waited for a processor; ms. */
+  /** How long each thread ran and waited for a CPU, in ms, by `pid/tid`. */
   readonly threads: ReadonlyMap<string, ThreadTimes>;
 }
 
@@ -33,12 +33,12 @@ export interface ThreadTimes {
 }
 
 export interface MachineCounters {
-  /** `performance.now()`, ms. */
+  /** The value of `performance.now()`, in ms. */
   readonly at: number;
-  /** Seconds of all processors together on which the parts may run: at work, and altogether. */
+  /** The busy and total time of all CPUs that the processes may run on, in seconds. */
   readonly busy: number;
   readonly total: number;
-  readonly parts: readonly PartCounters[];
+  readonly parts: readonly GroupCounters[];
 }
 
 interface Stat {
@@ -48,12 +48,12 @@ interface Stat {
   readonly memory: number;
 }
 
-export function readMachine(parts: readonly Part[]): MachineCounters {
+export function readMachine(parts: readonly ProcessGroup[]): MachineCounters {
   const all = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? statOf(Number(name)) : []));
-  const allowed = parts.flatMap(({ pids }) => pids.flatMap(processorsOf));
+  const allowed = parts.flatMap(({ pids }) => pids.flatMap(allowedCpus));
   return {
     at: performance.now(),
-    ...processorTimes(readFileSync('/proc/stat', 'latin1'), allowed),
+    ...cpuTimes(readFileSync('/proc/stat', 'latin1'), allowed),
     parts: parts.map(({ pids, ...about }) => {
       const own = all.filter(({ pid, session }) => pids.includes(session) || pids.includes(pid));
       const sum = (of: (stat: Stat) => number): number => own.reduce((total, stat) => total + of(stat), 0);
@@ -68,19 +68,19 @@ export function readMachine(parts: readonly Part[]): MachineCounters {
   };
 }
 
-/** @param allowed numbers of the processors that count; without any, all do */
-function processorTimes(stat: string, allowed: readonly number[]): { busy: number; total: number } {
+/** @param allowed the numbers of the CPUs to count; an empty list counts all */
+function cpuTimes(stat: string, allowed: readonly number[]): { busy: number; total: number } {
   const lines = [...stat.matchAll(/^cpu(\d+) +(.*)$/gm)]
     .filter(([, number]) => allowed.length === 0 || allowed.includes(Number(number)))
     .map(([, , line = '']) => line.split(' ').map(Number));
   const seconds = (from: number, to: number): number =>
     lines.flatMap((ticks) => ticks.slice(from, to)).reduce((sum, ticks) => sum + ticks, 0) / TICKS_PER_SECOND;
-  // user, nice, system, idle, iowait, irq, softirq, steal; guests are in user already.
+  // The fields are user, nice, system, idle, iowait, irq, softirq and steal. Guest time is included in user.
   return { busy: seconds(0, 8) - seconds(3, 5), total: seconds(0, 8) };
 }
 
-/** `taskset` and cpusets keep a process from the others. */
-function processorsOf(pid: number): number[] {
+/** Returns the CPUs that a process may run on, which `taskset` and cpusets can restrict. */
+function allowedCpus(pid: number): number[] {
   const [, list = ''] = /^Cpus_allowed_list:\s*(.*)$/m.exec(readIfRuns(`/proc/${pid}/status`)) ?? [];
   return [...list.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first, last = first]) =>
     Array.from({ length: Number(last) - Number(first) + 1 }, (_, at) => Number(first) + at),
@@ -89,7 +89,7 @@ function processorsOf(pid: number): number[] {
 
 function statOf(pid: number): Stat[] {
   const text = readIfRuns(`/proc/${pid}/stat`);
-  // The second field is the program's name in brackets and may itself hold brackets and spaces.
+  // The second field is the program's name in parentheses, and may itself contain parentheses and spaces.
   const fields = text
     .slice(text.lastIndexOf(')') + 2)
     .split(' ')
@@ -114,12 +114,12 @@ function tasksOf(pid: number): string[] {
   try {
     return readdirSync(`/proc/${pid}/task`);
   } catch {
-    // Ended meanwhile.
+    // The process has exited meanwhile.
     return [];
   }
 }
 
-/** Empty for what has ended, and for what another user's process does not tell. */
+/** Returns an empty string for a process that has exited or that we may not inspect. */
 function readIfRuns(file: string): string {
   try {
     return readFileSync(file, 'latin1');

@@ -1,4 +1,4 @@
-/** Finding the programs that Holdfast runs, also those in places that an ordinary user's PATH lacks. */
+/** Finds the programs that Holdfast runs, including those in folders that an ordinary user's PATH lacks. */
 import { accessSync, constants } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { UserError } from './errors.ts';
@@ -27,8 +27,8 @@ export const PACKAGES = {
 export type Program = keyof typeof PACKAGES;
 
 /**
- * The program's absolute path, or undefined when it is not installed. Empty and relative parts of
- * `searchPath` (as in PATH) are left out: they would run whatever lies in the current folder.
+ * Returns the program's absolute path, or undefined when it is not installed. Empty and relative entries of
+ * `searchPath` are ignored, because they would run whatever is in the working directory.
  */
 export function findProgram(
   name: Program,
@@ -40,7 +40,10 @@ export function findProgram(
     .find(isExecutable);
 }
 
-/** The program's absolute path. @throws UserError that says how to install it */
+/**
+ * Returns the program's absolute path.
+ * @throws UserError that says how to install it
+ */
 export function requireProgram(
   name: Program,
   searchPath: string,
@@ -56,7 +59,7 @@ function isExecutable(path: string): boolean {
     accessSync(path, constants.X_OK);
     return true;
   } catch {
-    // Missing and forbidden are the same here: it can't be run.
+    // A missing file and a forbidden one are equally unusable.
     return false;
   }
 }

@@ -1,19 +1,19 @@
 /**
- * Careful access to the plain data of a file that may be wrong anywhere. Nothing here throws, and only
- * own properties count, so that a service may be called `constructor`.
+ * Safe access to unvalidated data, such as a parsed YAML file. Nothing here throws, and only own properties count, so a
+ * service may be called `constructor`.
  */
 
-/** The entries of a map; none for anything else. */
+/** Returns the entries of a map, or none for any other value. */
 export function entriesOf(value: unknown): readonly (readonly [string, unknown])[] {
   return isMap(value) ? Object.entries(value) : [];
 }
 
-/** The names in a map; none for anything else. */
+/** Returns the keys of a map, or none for any other value. */
 export function keysOf(value: unknown): readonly string[] {
   return entriesOf(value).map(([key]) => key);
 }
 
-/** What stands at the end of `path`, in which a place in a list is a number; undefined if nothing does. */
+/** Returns the value at `path`, or undefined. A numeric key indexes a list. */
 export function valueAt(value: unknown, ...path: readonly string[]): unknown {
   let current = value;
   for (const key of path) {
@@ -26,7 +26,7 @@ function ownValue(value: unknown, key: string): unknown {
   return isMap(value) && Object.hasOwn(value, key) ? value[key] : undefined;
 }
 
-/** The place in a list that `key` names; -1 if it names none. */
+/** Returns the list index that `key` denotes, or -1. */
 export function indexOf(key: string): number {
   return /^\d+$/.test(key) ? Number(key) : -1;
 }
@@ -35,7 +35,7 @@ export function isMap(value: unknown): value is Readonly<Record<string, unknown>
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Completes "found ...". With `hidden`, a text or number is not shown: it may be a secret. */
+/** Describes a value to complete "found ...". With `hidden` only its type is named, because it may be a secret. */
 export function describeFound(value: unknown, hidden: boolean): string {
   if (value === undefined || value === null) return 'nothing';
   if (Array.isArray(value)) return 'a list';

@@ -1,6 +1,6 @@
 /**
- * The units of `holdfast.yaml`. A quantity is always a string: a whole number with a unit, or a number of
- * cores; inside Holdfast durations are milliseconds, sizes bytes, and CPU thousandths of a core.
+ * Parses the units of `holdfast.yaml`. A quantity is always a string: a whole number with a unit, or a number of cores.
+ * Internally, durations are in ms, sizes in bytes and CPU in millicores.
  */
 
 export const DURATION_PATTERN: RegExp = /^[0-9]{1,9}(ms|s|m|h)$/;
@@ -25,23 +25,23 @@ const BYTES: ReadonlyMap<string, number> = new Map([
   ['Gi', 2 ** 30],
 ]);
 
-/** Milliseconds of `500ms`, `30s`, `10m` or `1h`; NaN for any other text. */
+/** Parses `500ms`, `30s`, `10m` or `1h` to ms. Returns NaN for any other text. */
 export function parseDuration(text: string): number {
   return DURATION_PATTERN.test(text) ? quantity(text, MILLISECONDS) : Number.NaN;
 }
 
-/** Bytes of `64Ki`, `10Mi`, `1Gi`, or of `64k`, `10M`, `1G` with powers of 1000; NaN for any other text. */
+/** Parses `64Ki`, `10Mi` or `1Gi`, and the decimal `64k`, `10M` or `1G`, to bytes. Returns NaN for any other text. */
 export function parseSize(text: string): number {
   return SIZE_PATTERN.test(text) ? quantity(text, BYTES) : Number.NaN;
 }
 
-/** Thousandths of a core of `250m`, `1` or `1.5`; NaN for any other text. */
+/** Parses `250m`, `1` or `1.5` to millicores. Returns NaN for any other text. */
 export function parseCpu(text: string): number {
   if (!CPU_PATTERN.test(text)) return Number.NaN;
   return text.endsWith('m') ? Number.parseInt(text, 10) : Math.round(Number(text) * 1_000);
 }
 
-/** The number of `70%`; NaN for any other text. */
+/** Parses `70%` to 70. Returns NaN for any other text. */
 export function parsePercent(text: string): number {
   return PERCENT_PATTERN.test(text) ? Number.parseInt(text, 10) : Number.NaN;
 }

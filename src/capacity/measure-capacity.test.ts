@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { StageResult } from '../load/load.ts';
 import type { StagePlan } from '../load/messages.ts';
 import { parseScenario } from '../load/scenario/parse-scenario.ts';
-import { measureCapacity, type Measured, type Measuring } from './measure-capacity.ts';
+import { measureCapacity, type Measurement, type MeasurementSetup } from './measure-capacity.ts';
 
 const scenario = parseScenario('users: { count: 20000, think: 5s }\nsteps: [{ path: / }]', 'test');
 
@@ -25,7 +25,11 @@ function stageOf({ users, measure }: StagePlan, capacity: number, failing: numbe
   };
 }
 
-function measured(capacity: number, failing: number, more: Partial<Measuring> = {}): Promise<Measured> {
+function measured(
+  capacity: number,
+  failing: number,
+  more: Partial<MeasurementSetup> = {},
+): Promise<Measurement> {
   return measureCapacity({
     scenario,
     duration: 60_000,

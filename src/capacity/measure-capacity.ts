@@ -1,71 +1,74 @@
 /**
- * Measures how many users an application serves: asks the search what to try, has it tried, and looks at what is used
- * meanwhile. Everything that it does is given to it.
+ * Measures how many users an application serves. The search picks each load, and the caller's `tryStage` runs it. This
+ * file does no I/O of its own.
  */
 import { OperationError } from '../base/errors.ts';
-import { nameLimit, type Observed } from './limit/name-limit.ts';
+import { nameLimit, type StageObservation } from './limit/name-limit.ts';
 import type { Limit } from './limit/limit.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { StageResult } from '../load/load.ts';
 import type { StagePlan } from '../load/messages.ts';
-import type { Scenario, Target } from '../load/scenario/scenario.ts';
+import type { Scenario, ServiceLevel } from '../load/scenario/scenario.ts';
 import type { Trial } from './search/likely-capacity.ts';
-import { CERTAIN, nextTrial, NOBODY, type Capacity } from './search/search.ts';
+import { CERTAIN, nextTrial, ZERO_CAPACITY, type Capacity } from './search/search.ts';
 import { stageTimes } from './search/stage-times.ts';
 
-export interface Measuring {
+export interface MeasurementSetup {
   readonly scenario: Scenario;
-  /** About how long it may take; ms. */
+  /** The approximate duration, in ms. */
   readonly duration: number;
-  /** ms of a clock that never goes back. */
+  /** Returns a monotonic time in ms. */
   readonly now: () => number;
-  /** Users up to this number start. @returns what went wrong */
+  /**
+   * Starts the virtual users up to this number.
+   * @returns the problems
+   */
   readonly startUsers: (users: number) => Promise<readonly string[]>;
-  readonly tryStage: (plan: StagePlan) => Promise<Observed>;
-  readonly progress: (step: Progress) => void;
+  readonly tryStage: (plan: StagePlan) => Promise<StageObservation>;
+  readonly progress: (step: StageProgress) => void;
   readonly signal: AbortSignal;
 }
 
-/** One load that was tried. */
-export interface Progress {
+/** The result of one stage, for the progress display. */
+export interface StageProgress {
   readonly stage: StageResult;
   readonly isMet: boolean;
 }
 
-export interface Measured extends Capacity {
+export interface Measurement extends Capacity {
   readonly limit: Limit;
-  readonly tried: readonly Tried[];
+  readonly tried: readonly TrialResult[];
 }
 
-export interface Tried extends Observed {
+export interface TrialResult extends StageObservation {
   readonly isMet: boolean;
-  /** Whether the load was still being raised, or was near the answer. */
+  /** Whether the load was still being ramped up, or was near the capacity. */
   readonly phase: 'raise' | 'search';
 }
 
-/** The load begins with so many requests a second. */
+/** The first stage has this many requests per second. */
 const FIRST_RATE = 50;
-/** So many trials around the answer, and so many if they do not agree. */
+/** The number of trials near the capacity, and the number if their results disagree. */
 const TRIALS = { trials: 16, mostTrials: 32 };
-/** When the time is over, whatever is known by then is the answer. */
+/** Once the time is up, the result is estimated from the trials so far. */
 const NO_TRIALS = { trials: 0, mostTrials: 0 };
-/** So often users are asked to start, once some have been served. */
+/** How often starting more users is tried, once some have been served. */
 const START_TRIES = 3;
-/** Among fewer requests a step that always fails may be missing. */
+/** With fewer requests than this, a step that always fails might not be drawn at all. */
 const FEW_REQUESTS = 20;
 
-/** The users that there are; fewer than the scenario has when no more can start, with the reason. */
+/** How many users are available. If no more can start, `most` is below the scenario's count and `problem` says why. */
 interface Supply {
   readonly most: number;
   readonly problem?: string;
 }
 
-export async function measureCapacity(measuring: Measuring): Promise<Measured> {
+export async function measureCapacity(measuring: MeasurementSetup): Promise<Measurement> {
   const { scenario, duration, now } = measuring;
   const { think, count } = scenario.users;
   const end = now() + duration;
   const first = Math.max(1, Math.round((FIRST_RATE * think) / 1000));
-  const tried: Tried[] = [];
+  const tried: TrialResult[] = [];
   let supply: Supply = { most: count };
   for (;;) {
     const next = nextTrial(tried.map(trialOf), {
@@ -77,18 +80,21 @@ export async function measureCapacity(measuring: Measuring): Promise<Measured> {
       return { ...next.capacity, limit: limitOf(next.capacity, tried, { supply, scenario }), tried };
     const plan = { users: next.users, ...stageTimes(duration, next.phase, (next.users * 1000) / think) };
     if (failsAnyway(tried, scenario.target) && (plan.users * plan.measure) / think < FEW_REQUESTS)
-      return { ...NOBODY, limit: limitOf(NOBODY, tried, { supply, scenario }), tried };
+      return { ...ZERO_CAPACITY, limit: limitOf(ZERO_CAPACITY, tried, { supply, scenario }), tried };
     const problem = await started(measuring, next.users, tried);
     if (problem === undefined) tried.push({ ...(await trial(measuring, plan)), phase: next.phase });
     else supply = { most: Math.max(...tried.map(({ stage }) => stage.users)), problem };
   }
 }
 
-/** @returns why they can't all start. @throws OperationError when nothing is known yet of fewer */
+/**
+ * @returns the reason why not all users can start
+ * @throws OperationError when even the first ones cannot
+ */
 async function started(
-  { startUsers, signal }: Measuring,
+  { startUsers, signal }: MeasurementSetup,
   users: number,
-  tried: readonly Tried[],
+  tried: readonly TrialResult[],
 ): Promise<string | undefined> {
   if (tried.some(({ stage }) => stage.users >= users)) return undefined;
   for (let attempt = 1; ; attempt += 1) {
@@ -100,7 +106,7 @@ async function started(
   }
 }
 
-async function trial(measuring: Measuring, plan: StagePlan): Promise<Omit<Tried, 'phase'>> {
+async function trial(measuring: MeasurementSetup, plan: StagePlan): Promise<Omit<TrialResult, 'phase'>> {
   const observed = await measuring.tryStage(plan);
   if (measuring.signal.aborted) throw new Interrupted();
   const { stage } = observed;
@@ -110,12 +116,12 @@ async function trial(measuring: Measuring, plan: StagePlan): Promise<Omit<Tried,
   return { ...observed, isMet };
 }
 
-function isQuick({ latency, isCutShort }: StageResult, target: Target): boolean {
+function isQuick({ latency, isCutShort }: StageResult, target: ServiceLevel): boolean {
   return !isCutShort && latency <= target.within;
 }
 
-/** Whether requests fail although nobody has to wait: a smaller load would only hide that. */
-function failsAnyway(tried: readonly Tried[], target: Target): boolean {
+/** Whether requests fail although latency is low. A smaller load would only hide those failures. */
+function failsAnyway(tried: readonly TrialResult[], target: ServiceLevel): boolean {
   const last = tried.at(-1)?.stage;
   return (
     last !== undefined &&
@@ -126,14 +132,14 @@ function failsAnyway(tried: readonly Tried[], target: Target): boolean {
   );
 }
 
-function trialOf({ stage, isMet }: Tried): Trial {
+function trialOf({ stage, isMet }: TrialResult): Trial {
   return { users: stage.users, isMet };
 }
 
-/** By what was seen above the capacity; of the others the target was missed for reasons that pass. */
+/** Uses the stages above the capacity. Stages below it missed the target for transient reasons. */
 function limitOf(
   { users, isAtLeast }: Capacity,
-  tried: readonly Tried[],
+  tried: readonly TrialResult[],
   { supply: { most, problem }, scenario }: { readonly supply: Supply; readonly scenario: Scenario },
 ): Limit {
   if (isAtLeast)

@@ -3,9 +3,9 @@ import type { App } from '../app/model.ts';
 import type { Target } from '../client/app-client.ts';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
-import type { Measuring } from './measure-capacity.ts';
+import type { MeasurementSetup } from './measure-capacity.ts';
 
-export type LoadControl = Pick<Measuring, 'startUsers' | 'tryStage' | 'signal'>;
+export type LoadControl = Pick<MeasurementSetup, 'startUsers' | 'tryStage' | 'signal'>;
 
 /** Runs the measurement while the virtual users exist. */
 export type Measure = (

@@ -5,17 +5,17 @@ import type { Target } from '../client/app-client.ts';
 import { onPlatform } from '../client/connect.ts';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
-import { measureCapacity, type Progress } from './measure-capacity.ts';
+import { measureCapacity, type StageProgress } from './measure-capacity.ts';
 import type { CapacityPlatform, Measure } from './measure.ts';
 import { htmlReport } from './report/html-report.ts';
 import { rawHistograms } from './report/json-report.ts';
 import type { ReportInput } from './report/text-report.ts';
-import { subjectOf } from './report/words.ts';
+import { subjectOf } from './report/sentence.ts';
 
 export interface CapacityRequest extends LoadTestOptions {
   /** The approximate duration, in ms. */
   readonly duration: number;
-  readonly onStage: (stage: Progress, goal: Scenario['target']) => void;
+  readonly onStage: (stage: StageProgress, goal: Scenario['target']) => void;
   /** Called even if removing the virtual users fails afterwards, because the measurement is still valid. */
   readonly onReport: (report: ReportInput, files: ReportFiles) => void;
 }

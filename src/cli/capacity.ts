@@ -1,11 +1,11 @@
 /** `holdfast capacity` measures how many users an application can serve, and names the bottleneck. */
 import { UserError } from '../base/errors.ts';
-import type { Progress } from '../capacity/measure-capacity.ts';
+import type { StageProgress } from '../capacity/measure-capacity.ts';
 import { jsonReport } from '../capacity/report/json-report.ts';
 import { textReport } from '../capacity/report/text-report.ts';
-import { grouped, inPercent } from '../capacity/report/words.ts';
+import { grouped, inPercent } from '../capacity/report/sentence.ts';
 import { runCapacity } from '../capacity/run-capacity.ts';
-import { serveLoad } from '../load/load-process.ts';
+import { serveLoad } from '../load/generator/load-process.ts';
 import type { LoadTestOptions } from '../load/preconditions.ts';
 import type { Scenario } from '../load/scenario/scenario.ts';
 import { targetOf, type CommandContext, type CommonOptions } from './command.ts';
@@ -39,7 +39,7 @@ export async function capacity(options: CapacityOptions, context: CommandContext
   return 0;
 }
 
-function printStage(step: Progress, { share }: Scenario['target'], context: CommandContext): void {
+function printStage(step: StageProgress, { share }: Scenario['target'], context: CommandContext): void {
   const { users, offered, latency, errors, isCutShort } = step.stage;
   const answers = isCutShort
     ? 'responses stopped'

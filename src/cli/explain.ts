@@ -49,7 +49,7 @@ export function renderExplanation(found: Explanation, now: number, paint: Paint)
     `  ${found.reason}`,
     ...found.moves
       .filter(({ lost }, age) => lost === true || age < MOVES_SHOWN)
-      .map((move) => `  ${paint(move.lost === true ? 'yellow' : 'dim', moveWords(move, now))}`),
+      .map((move) => `  ${paint(move.lost === true ? 'yellow' : 'dim', describeMove(move, now))}`),
     ...(whatIf === undefined
       ? []
       : [
@@ -59,7 +59,7 @@ export function renderExplanation(found: Explanation, now: number, paint: Paint)
   ].join('\n');
 }
 
-function moveWords(move: Explanation['moves'][number], now: number): string {
+function describeMove(move: Explanation['moves'][number], now: number): string {
   const { epoch, firstEpoch, at, reason, from, to, lost } = move;
   const epochs = firstEpoch === undefined ? `epoch ${epoch}` : `epochs ${firstEpoch} to ${epoch}`;
   const when = `${epochs}, ${duration(Math.max(0, now - at))} ago`;

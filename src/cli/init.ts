@@ -19,7 +19,7 @@ export async function init({ app, json }: CommonOptions, context: CommandContext
   } catch (error) {
     const code = errorCode(error);
     if (code === 'EEXIST')
-      throw new UserError(`${path} is there already; it was left as it is`, { cause: error });
+      throw new UserError(`${path} already exists; it was left unchanged`, { cause: error });
     throw new UserError(`${path} could not be written (${String(code)})`, { cause: error });
   }
   if (json === true) printJson(context, { written: path });

@@ -23,7 +23,7 @@ function currentFolder(): string {
   } catch (cause) {
     const { PWD } = process.env;
     if (PWD !== undefined && isAbsolute(PWD)) return PWD;
-    throw new UserError('the folder that you stand in was removed; go to another one', { cause });
+    throw new UserError('the working directory was removed; change to another one', { cause });
   }
 }
 

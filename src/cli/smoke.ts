@@ -53,7 +53,7 @@ function parsed(text: string): SmokeRequest[] {
       .parse(JSON.parse(text))
       .map(({ body, ...request }) => ({ ...request, ...defined({ body }) }));
   } catch (cause) {
-    throw new UserError(`${REQUESTS} is no list of requests as the file has under \`smoke\``, { cause });
+    throw new UserError(`${REQUESTS} is not a list of requests like the file's \`smoke\``, { cause });
   }
 }
 

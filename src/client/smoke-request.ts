@@ -57,7 +57,7 @@ async function send(base: string, request: SmokeRequest, signal: AbortSignal): P
     return { ...about, ok: status === expected, found: String(status), mayPass: status === UNAVAILABLE };
   } catch (error) {
     // The abort error of the last attempt would say less than this.
-    const found = signal.aborted ? 'no answer in time' : reasonOf(error);
+    const found = signal.aborted ? 'no response in time' : reasonOf(error);
     return { ...about, ok: false, found, mayPass: true };
   }
 }

@@ -174,7 +174,7 @@ test('a set that failed is held: nothing is started again, and what is in force 
 test('another set that still runs is waited for', () => {
   const migrations = { state: 'running', set: 'set0', applied: 0, pending: 1 } as const;
   assert.deepEqual(waiting(planned({ migrations }, { wanted: TWO })), [
-    'migrations: wait for the run before',
+    'migrations: wait for the previous run',
   ]);
 });
 
@@ -246,7 +246,7 @@ test('while sessions are handed over there is something to wait for, also when n
     waiting(
       planned({ handOvers: { login: { isBusy, isPublishing: false, postponed: [] } } }, desired, tables),
     );
-  assert.deepEqual(about(true, { login: TABLE }), ['login: hands sessions over']);
+  assert.deepEqual(about(true, { login: TABLE }), ['login: session handoff in progress']);
   assert.deepEqual(about(false, { login: TABLE }), []);
   assert.deepEqual(about(false, {}), ['login: no instance has users yet']);
 });

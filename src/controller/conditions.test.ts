@@ -40,7 +40,7 @@ function letters(conditions: Record<string, StatusCondition>): string {
 }
 
 const SITUATIONS: readonly [string, Partial<ReconcileResult>, string, string, RegExp][] = [
-  ['everything is there', { status: READY }, 'TFF', 'Ready', /everything is as wanted/],
+  ['everything is there', { status: READY }, 'TFF', 'Ready', /everything is in the desired state/],
   [
     'something is under way',
     { status: WAITING },
@@ -53,14 +53,14 @@ const SITUATIONS: readonly [string, Partial<ReconcileResult>, string, string, Re
     { status: { ...WAITING, waiting: [] } },
     'FTF',
     'Progressing',
-    /being brought/,
+    /being reconciled/,
   ],
   [
     'a migration failed',
     { status: HELD },
     'FFT',
     'MigrationFailed',
-    /statement 3 failed\n.*running ones go on.*holdfast migrate run/,
+    /statement 3 failed\n.*running ones keep serving.*holdfast migrate run/,
   ],
   [
     'the spec can’t be used',
@@ -74,14 +74,14 @@ const SITUATIONS: readonly [string, Partial<ReconcileResult>, string, string, Re
     { status: READY, problem: 'services: missing' },
     'FFT',
     'InvalidSpec',
-    /what was in force goes on/,
+    /the active version keeps running/,
   ],
   [
     'a Secret of the user’s is missing',
     { problem: 'the Secret "mail" does not exist', lacksSecret: true },
     'FFT',
     'InvalidSpec',
-    /does not exist\nMake the Secret .*or change the spec; what was in force goes on/,
+    /does not exist\nCreate the Secret .*or change the spec; the active version keeps running/,
   ],
   [
     'a release was rolled back',

@@ -21,15 +21,15 @@ export function conditionsOf(result: ReconcileResult, paused: boolean): StatusCo
   const { status, refused } = result;
   const stalled = stalledBy(result);
   const isReady = stalled === undefined && status?.state === 'ready';
-  const waits = status === undefined ? 'waits for what it is to bring about' : waitingWords(status);
+  const waits = status === undefined ? 'waiting for a usable spec' : waitingMessage(status);
   return [
     condition(
       'Ready',
       isReady,
-      isReady ? ['Ready', readyWords(status)] : (stalled ?? unready(waits, paused)),
+      isReady ? ['Ready', readyMessage(status)] : (stalled ?? unready(waits, paused)),
     ),
     reconciling(!paused && !isReady && stalled === undefined, waits, paused),
-    condition('Stalled', stalled !== undefined, stalled ?? ['Progressing', 'nothing stands in the way']),
+    condition('Stalled', stalled !== undefined, stalled ?? ['Progressing', 'nothing is blocking it']),
     ...(refused === undefined
       ? []
       : [condition('RolledBack', true, ['NotReadyInTime', rolledBack(refused)])]),
@@ -38,32 +38,36 @@ export function conditionsOf(result: ReconcileResult, paused: boolean): StatusCo
 }
 
 /** `kubectl get app -o wide` shows this message and no other. */
-function readyWords({ redundancy = [] }: Status): string {
+function readyMessage({ redundancy = [] }: Status): string {
   return redundancy.length === 0
-    ? 'everything is as wanted'
-    : `it serves, with less redundancy: ${redundancy.join('; ')}`;
+    ? 'everything is in the desired state'
+    : `serving with reduced redundancy: ${redundancy.join('; ')}`;
 }
 
 function reconciling(isSo: boolean, waits: string, paused: boolean): StatusCondition {
   if (isSo) return condition('Reconciling', true, ['Progressing', waits]);
   return condition('Reconciling', false, [
     'Settled',
-    paused ? 'paused: nothing is changed' : 'nothing is under way',
+    paused ? 'paused: nothing is changed' : 'no change is in progress',
   ]);
 }
 
-type Words = readonly [reason: string, message: string];
+type ReasonAndMessage = readonly [reason: string, message: string];
 
-function condition(type: StatusCondition['type'], isSo: boolean, [reason, message]: Words): StatusCondition {
+function condition(
+  type: StatusCondition['type'],
+  isSo: boolean,
+  [reason, message]: ReasonAndMessage,
+): StatusCondition {
   return { type, status: isSo ? 'True' : 'False', reason, message: message.slice(0, LONGEST) };
 }
 
-function unready(waits: string, paused: boolean): Words {
+function unready(waits: string, paused: boolean): ReasonAndMessage {
   return paused ? ['Paused', `paused: nothing is changed. ${waits}`] : ['Progressing', waits];
 }
 
 /** Returns the reason for a problem that waiting will not fix. */
-function stalledBy(result: ReconcileResult): Words | undefined {
+function stalledBy(result: ReconcileResult): ReasonAndMessage | undefined {
   const { problem = '' } = result.status?.database ?? {};
   const isAboutData = isMismatchProblem(problem) || needsOperator(problem);
   return isAboutData
@@ -71,7 +75,7 @@ function stalledBy(result: ReconcileResult): Words | undefined {
     : (stalledRelease(result) ?? stalledInstances(result));
 }
 
-function stalledInstances({ unready }: ReconcileResult): Words | undefined {
+function stalledInstances({ unready }: ReconcileResult): ReasonAndMessage | undefined {
   if (unready === undefined) return undefined;
   return ['InstanceUnready', `${unready}\nSee why: holdfast logs. To replace it: holdfast restart`];
 }
@@ -83,29 +87,30 @@ function stalledRelease({
   refused,
   stuck,
   denied,
-}: ReconcileResult): Words | undefined {
+}: ReconcileResult): ReasonAndMessage | undefined {
   const remedy =
-    lacksSecret === true ? 'Make the Secret with all that it needs, or change the spec' : 'Change the spec';
-  if (problem !== undefined) return ['InvalidSpec', `${problem}\n${remedy}; what was in force goes on.`];
+    lacksSecret === true ? 'Create the Secret with all required keys, or change the spec' : 'Change the spec';
+  if (problem !== undefined)
+    return ['InvalidSpec', `${problem}\n${remedy}; the active version keeps running.`];
   if (refused !== undefined) return ['RolledBack', rolledBack(refused)];
   if (status?.migrations.state === 'held')
     return [
       'MigrationFailed',
       `${status.migrations.problem ?? 'a migration failed'}\n` +
-        'New instances wait, running ones go on. Correct the migration and deploy it, or try again: holdfast migrate run',
+        'New instances wait, and running ones keep serving. Fix the migration and deploy it, or try again: holdfast migrate run',
     ];
   if (denied !== undefined)
-    return ['Denied', `${denied}\nThe cluster does not take it, so it is left out; everything else goes on.`];
+    return ['Denied', `${denied}\nThe cluster denied it, so it is skipped; everything else continues.`];
   if (stuck !== undefined)
-    return ['NotReadyInTime', `${stuck}\nMend it and deploy it again; see: holdfast logs`];
+    return ['NotReadyInTime', `${stuck}\nFix it and deploy it again; see: holdfast logs`];
   return undefined;
 }
 
 function rolledBack(reason: string): string {
-  return `${reason}. What was ready before is in force again, until the spec changes.`;
+  return `${reason}. The last known good version is active again, until the spec changes.`;
 }
 
-function waitingWords({ waiting }: Status): string {
-  if (waiting.length === 0) return 'is being brought to what is wanted';
+function waitingMessage({ waiting }: Status): string {
+  if (waiting.length === 0) return 'being reconciled';
   return waiting.map(({ part, reason }) => `${part}: ${reason}`).join('; ');
 }

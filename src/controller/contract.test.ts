@@ -99,7 +99,7 @@ test('an instance of an older version holds it back, whatever it does, until it 
   for (const state of states) {
     const seen = input({ instances: [...NEW, instance('pages-1', 'p1', { state })] });
     assert.deepEqual(planContract(seen).steps, [], state);
-    assert.equal(contractBlocker(seen), 'waits for instances of an older version to end: pages-1');
+    assert.equal(contractBlocker(seen), 'waits for instances of an older version to stop: pages-1');
   }
   assert.ok(isDue({ instances: [...NEW, instance('pages-1', 'p1', { state: 'dead' })] }));
   assert.ok(!isDue({ instances: [...NEW, instance('pages-1', 'p1', { state: 'dead', mayRun: true })] }));
@@ -153,7 +153,7 @@ test('the next set waits for a contract that comes by itself, and not for one th
   const next = { wanted: THREE };
   const old = instance('pages-1', 'p1', { state: 'leaving' });
   const waits = waitsForContract(input({ desired: next, instances: [...NEW, old] }));
-  assert.match(waits ?? '', /^wait for the contract of the release in force, which waits for .*: pages-1$/);
+  assert.match(waits ?? '', /^wait for the contract of the active release, which waits for .*: pages-1$/);
   const steps = (seen: Seen): number => planMigrations(input({ ...seen, desired: next })).steps.length;
   const unknown = { state: 'unknown', pending: 7 } as const;
   const { set: _, ...migrations } = { set: 'set2', ...unknown };

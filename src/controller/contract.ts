@@ -19,8 +19,7 @@ export interface ContractFacts {
   readonly observed: Observation;
 }
 
-const REMEDY =
-  'Everything goes on as it is. Correct the file and deploy it, or try again: holdfast migrate run';
+const REMEDY = 'Everything keeps running. Fix the file and deploy it, or try again: holdfast migrate run';
 
 /** Returns undefined when there is no contract, or when that is not known yet. */
 export function contractStatus(facts: ContractFacts): ContractStatus | undefined {
@@ -36,14 +35,14 @@ export function contractStatus(facts: ContractFacts): ContractStatus | undefined
     case 'running':
       return { state: 'running', files, reason: contract.progress ?? 'is being applied' };
     case 'retry':
-      return { state: 'pending', files, reason: contract.problem ?? 'is tried again' };
+      return { state: 'pending', files, reason: contract.problem ?? 'being retried' };
     case 'held':
       return { state: 'held', files, reason: `${contract.problem ?? 'it failed'}\n${REMEDY}` };
     case 'applied':
       return {
         state: 'applied',
         files,
-        reason: 'no version from before it can work any more: there is no way back',
+        reason: 'earlier versions can no longer work: there is no way back',
       };
   }
 }
@@ -58,10 +57,10 @@ export function activeContract({ desired, observed }: ContractFacts): ContractOb
 /** Returns the reason why the contract may not be applied now. */
 export function contractBlocker({ desired, observed }: ContractFacts): string | undefined {
   const { inForce, accepted } = desired;
-  if (inForce === undefined) return 'waits until a version is in force';
+  if (inForce === undefined) return 'waits until a version is active';
   if (hasBegunContract(desired)) return undefined;
   const older = observed.instances.filter((instance) => isOlder(instance, inForce)).map(({ id }) => id);
-  if (older.length > 0) return `waits for instances of an older version to end: ${older.join(', ')}`;
+  if (older.length > 0) return `waits for instances of an older version to stop: ${older.join(', ')}`;
   const missing = inForce.app.services.flatMap(({ name }) => missingOf(name, inForce, { desired, observed }));
   if (missing.length > 0) return `waits until the release is finished: ${missing.join(', ')}`;
   if (observed.database.state !== 'ready') return 'waits for the database';
@@ -131,7 +130,7 @@ export function waitsForContract(facts: ContractFacts): string | undefined {
   if (state === undefined || !COMES_BY_ITSELF.has(state)) return undefined;
   if (isFailing(inForce, facts) && !hasBegunContract(facts.desired)) return undefined;
   const reason = contractStatus(facts)?.reason ?? 'it is not known yet whether there is one';
-  return `wait for the contract of the release in force, which ${reason}`;
+  return `wait for the contract of the active release, which ${reason}`;
 }
 
 const COMES_BY_ITSELF: ReadonlySet<string> = new Set(['unknown', 'pending', 'running', 'retry']);

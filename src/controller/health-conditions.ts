@@ -73,7 +73,7 @@ function spread(sharedNodes: readonly string[] | undefined): StatusCondition[] {
           type,
           status: 'True',
           reason: 'Spread',
-          message: 'no part depends on one node while another is free',
+          message: 'no component depends on one node while another is free',
         },
       ]
     : [{ type, status: 'False', reason: 'SharedNode', message: sharedNodes.join('\n') }];

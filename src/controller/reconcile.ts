@@ -163,7 +163,7 @@ function stuckServices(
 ): string | undefined {
   const services = inForce?.app.services ?? [];
   const words = services.flatMap(({ name, health }) => {
-    const { state, problem = 'it does not get ready' } = rollouts[name] ?? {};
+    const { state, problem = 'it does not become ready' } = rollouts[name] ?? {};
     const hasJustBegun = instances.some(
       (instance) => instance.service === name && now - (instance.initializedAt ?? -Infinity) < health.start,
     );

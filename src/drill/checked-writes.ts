@@ -1,17 +1,20 @@
-/** What has become of a drill's own writes, as its report tells it. */
+/** Checks a drill's own writes after the fault, for its report. */
 import { messageOf } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Drill } from './drills.ts';
-import type { Shown } from './report.ts';
+import type { DrillReport } from './report.ts';
 import { unlessInterrupted, type Writes } from './writes.ts';
 
-/** Writes that can't be checked fail the drill, whose other findings are still told. @throws Interrupted */
+/**
+ * Writes that cannot be checked fail the drill, but its other findings are still reported.
+ * @throws Interrupted
+ */
 export async function checkedWrites(
   { writesTo }: Pick<Drill, 'writesTo'>,
   writes: Pick<Writes, 'count' | 'lost'> | undefined,
   signal: AbortSignal,
-): Promise<Pick<Shown, 'lost' | 'wrong' | 'writes'>> {
+): Promise<Pick<DrillReport, 'lost' | 'wrong' | 'writes'>> {
   if (writes === undefined) return { lost: [], wrong: [] };
   try {
     const { length } = await unlessInterrupted(writes.lost(signal), signal);

@@ -1,5 +1,5 @@
-/** Which drills there are, what each does to a running installation, and what its users may notice of it. */
-import { FAULT_SECONDS } from './passing-faults.ts';
+/** The catalogue of drills: what each does to a running installation, and what its users may notice. */
+import { FAULT_SECONDS } from './faults/temporary-faults.ts';
 
 export const DRILL_NAMES = [
   'kill-instance',
@@ -23,40 +23,42 @@ export type DrillName = (typeof DRILL_NAMES)[number];
 
 export interface Drill {
   readonly name: DrillName;
-  /** What it does. */
+  /** The fault that it injects. */
   readonly does: string;
-  /** What may be noticed. */
+  /** What users may notice. */
   readonly noticed: string;
-  /** Requests may fail that were sent before what died was out of reach, or before it was replaced where nobody else can answer. */
+  /**
+   * Requests may fail if they were sent before the victim became unreachable or, where nothing else can respond, before
+   * it was replaced.
+   */
   readonly mayFail: boolean;
-  /** Where it writes meanwhile, so that there is something that could be lost. */
+  /** Where the drill writes during the fault, so that there is something to lose. */
   readonly writesTo?: 'database' | 'ledger';
-  /** It destroys something for good, so `all` leaves it out. */
+  /** It destroys data permanently, so `all` skips it. */
   readonly isDestructive?: true;
 }
 
-/** Where the application runs. */
 export type DrillPlatform = 'machine' | 'cluster';
 
 const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
   'kill-instance': {
-    does: 'kills an instance (SIGKILL), the one with the most sessions',
-    noticed: 'requests that it was just answering fail; its users wait until others have taken over',
+    does: 'kills the instance with the most sessions (SIGKILL)',
+    noticed: 'its requests in flight fail; its users wait until other instances have taken over',
     mayFail: true,
   },
   'freeze-instance': {
-    does: `stops an instance for ${FAULT_SECONDS} s (SIGSTOP), the one with the most sessions`,
-    noticed: 'its users wait until it goes on, or others take over; then what it had not answered fails',
+    does: `freezes the instance with the most sessions for ${FAULT_SECONDS} s (SIGSTOP)`,
+    noticed: 'its users wait until it resumes or other instances take over; its requests in flight may fail',
     mayFail: true,
   },
   restart: {
     does: 'replaces every instance of every service, as a release does',
-    noticed: 'nothing; some answers take longer',
+    noticed: 'nothing; some responses take longer',
     mayFail: false,
   },
   scale: {
-    does: 'gives a service one instance more, or one less where none may have more, and then the number that it had',
-    noticed: 'nothing; some answers take longer',
+    does: 'adds an instance to a service, or removes one if none may grow, and then restores the count',
+    noticed: 'nothing; some responses take longer',
     mayFail: false,
   },
   'kill-controller': {
@@ -71,20 +73,20 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     writesTo: 'database',
   },
   'kill-primary': {
-    does: 'kills the database server that takes writes (SIGKILL)',
-    noticed: 'requests that write fail until another server has taken over, after a few seconds',
+    does: 'kills the primary database server (SIGKILL)',
+    noticed: 'requests that write fail until the failover is done, after a few seconds',
     mayFail: true,
     writesTo: 'database',
   },
   'freeze-primary': {
-    does: `cuts the database server that takes writes off: it stands still for ${FAULT_SECONDS} s (SIGSTOP), and then comes back`,
-    noticed: 'requests that write wait or fail until another server has taken over, after a few seconds',
+    does: `freezes the primary database server for ${FAULT_SECONDS} s (SIGSTOP), as a network partition would`,
+    noticed: 'requests that write wait or fail until the failover is done, after a few seconds',
     mayFail: true,
     writesTo: 'database',
   },
   'fill-disk': {
-    does: `refuses the standby every write to a file for ${FAULT_SECONDS} s, as if its disk were full`,
-    noticed: 'writes wait until another server is the standby; requests that read at this one fail',
+    does: `makes every file write of the standby fail for ${FAULT_SECONDS} s, as if its disk were full`,
+    noticed: 'writes wait until another server is the standby; reads from this one fail',
     mayFail: true,
     writesTo: 'database',
   },
@@ -102,8 +104,8 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     isDestructive: true,
   },
   'kill-migrator': {
-    does: 'expands a table of its own that an old version uses, and kills the migrator (SIGKILL) again and again meanwhile',
-    noticed: 'nothing; some answers take longer',
+    does: 'migrates a table of its own while an old version uses it, and kills the migrator repeatedly (SIGKILL)',
+    noticed: 'nothing; some responses take longer',
     mayFail: false,
   },
   'kill-ledger': {
@@ -113,27 +115,29 @@ const ABOUT: Readonly<Record<DrillName, Omit<Drill, 'name'>>> = {
     writesTo: 'ledger',
   },
   'drain-node': {
-    does: 'lets a node with instances take no new pods, rather not that of the users, evicts those of the application, and gives the node back',
-    noticed: 'nothing; some answers take longer',
+    does: 'cordons a node with instances (not that of the load pod, if possible), evicts the pods of the application, and uncordons it',
+    noticed: 'nothing; some responses take longer',
     mayFail: false,
   },
   'bad-release': {
-    does: 'releases an image that does not exist, waits until that is rolled back, and puts the image before back into the App',
+    does: 'releases an image that does not exist, waits for the automatic rollback, and restores the previous image in the App',
     noticed: 'nothing',
     mayFail: false,
   },
 };
 
-/** What a cluster does otherwise. */
+/** The descriptions that differ on a cluster. */
 const ON_CLUSTER: Readonly<Partial<Record<DrillName, Pick<Drill, 'does'>>>> = {
-  'kill-instance': { does: 'deletes the pod with the most sessions, and gives it no time to end' },
-  'kill-controller': { does: 'kills the controller that leads (SIGKILL); it, or another one, goes on' },
+  'kill-instance': { does: 'force-deletes the pod with the most sessions' },
+  'kill-controller': {
+    does: 'kills the leading controller (SIGKILL); it or another replica becomes the leader',
+  },
   'lose-disk': {
-    does: 'kills the primary of the database, and deletes its volume claim and its pod for good',
+    does: 'kills the primary of the database, and deletes its volume claim and its pod permanently',
   },
 };
 
-/** The image of a service may lack a shell, by which it is stopped; nodes and images are a cluster's. */
+/** The drills that a platform lacks. Freezing an instance needs a shell, which its image may not have. */
 const MISSING: Readonly<Record<DrillPlatform, readonly DrillName[]>> = {
   machine: ['drain-node', 'bad-release'],
   cluster: ['freeze-instance'],

@@ -41,7 +41,7 @@ export async function untilHealthy(
     await sleep(control.pace, limit);
   }
   if (interrupted.aborted) throw new Interrupted();
-  const why = status === undefined ? 'its controller does not answer' : describeProblems(status);
+  const why = status === undefined ? 'its controller does not respond' : describeProblems(status);
   return {
     ...(status && { status }),
     problem: `not ready again within ${Math.round(patience / 1000)} s: ${why}`,

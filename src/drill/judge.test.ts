@@ -1,10 +1,10 @@
 /** Histories in which something was lost, each of which has to be caught; and those in which nothing was. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Asked } from '../load/asked.ts';
-import { judge, wrongBefore, type History, type Judgement } from './judge.ts';
+import type { RequestRecord } from '../load/request-record.ts';
+import { judge, wrongBefore, type RequestHistory, type Judgement } from './judge.ts';
 
-const right: Asked = {
+const right: RequestRecord = {
   user: 1,
   step: 'GET /cart',
   due: 100,
@@ -16,7 +16,10 @@ const right: Asked = {
 };
 const fault = { began: 1_000, gone: 1_020, back: 2_000 };
 
-function judged(request: Partial<Asked>, { mayFail = true, before = [right] }: Partial<History> = {}) {
+function judged(
+  request: Partial<RequestRecord>,
+  { mayFail = true, before = [right] }: Partial<RequestHistory> = {},
+) {
   const around = [{ ...right, due: 3_000, sent: 3_000, answered: 3_010, ...request }];
   return counts(judge({ before, around, fault, mayFail }));
 }

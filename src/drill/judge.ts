@@ -1,51 +1,51 @@
 /**
- * Whether a history of requests shows that something was lost. Before the fault everything was right, so an answer that
- * has become another one since shows a lost session, whatever the application is. Pure.
+ * Decides from a history of requests whether something was lost. Every response before the fault was correct, so a
+ * response that has changed since then indicates a lost session, whatever the application is. Pure.
  */
-import type { Asked } from '../load/asked.ts';
+import type { RequestRecord } from '../load/request-record.ts';
 
-/** When something was done to the application; ms by `machineTime`. */
-export interface Fault {
-  /** From when on something was dying or changing. */
+/** The timeline of a fault, in ms of `machineTime`. */
+export interface FaultTimeline {
+  /** When the fault was injected. */
   readonly began: number;
-  /** Nothing more could reach what has died; or, where nobody else can answer, it was replaced. */
+  /** When the victim became unreachable or, where nothing else can respond, when it was replaced. */
   readonly gone: number;
-  /** Everything was ready again. */
+  /** When everything was ready again. */
   readonly back: number;
 }
 
-export interface History {
-  /** While nothing happened; all of it right. */
-  readonly before: readonly Asked[];
-  /** From just before the fault to some time after it. */
-  readonly around: readonly Asked[];
-  readonly fault: Fault;
-  /** Whether what was under way at something that died may fail. */
+export interface RequestHistory {
+  /** The baseline: requests before the fault, all of them correct. */
+  readonly before: readonly RequestRecord[];
+  /** The requests from just before the fault until some time after the recovery. */
+  readonly around: readonly RequestRecord[];
+  readonly fault: FaultTimeline;
+  /** Whether requests that were in flight at the victim may fail. */
   readonly mayFail: boolean;
 }
 
-/** A request that is to be told, and why. */
-export interface Finding {
-  readonly request: Asked;
+/** A request to report, and the reason. */
+export interface RequestFinding {
+  readonly request: RequestRecord;
   readonly what: string;
 }
 
 export interface Judgement {
-  /** Answers that only somebody without her session gets. */
-  readonly lostSessions: readonly Finding[];
-  /** Requests that failed and may not, and those that may. */
-  readonly failed: readonly Finding[];
-  readonly tolerated: readonly Finding[];
-  /** How many users were told to ask again later, and had an answer then. */
+  /** Responses that only a user without a session would get. */
+  readonly lostSessions: readonly RequestFinding[];
+  /** The failed requests that are not allowed, and those that are. */
+  readonly failed: readonly RequestFinding[];
+  readonly tolerated: readonly RequestFinding[];
+  /** How many requests got a Retry-After response, and succeeded when they were retried. */
   readonly askedAgain: number;
 }
 
-export function judge({ before, around, fault, mayFail }: History): Judgement {
-  const usual = usualAnswers(before);
+export function judge({ before, around, fault, mayFail }: RequestHistory): Judgement {
+  const usual = baselines(before);
   const judgement = {
-    lostSessions: [] as Finding[],
-    failed: [] as Finding[],
-    tolerated: [] as Finding[],
+    lostSessions: [] as RequestFinding[],
+    failed: [] as RequestFinding[],
+    tolerated: [] as RequestFinding[],
     askedAgain: around.filter(({ repeated, problem }) => repeated > 0 && problem === undefined).length,
   };
   for (const request of around) {
@@ -59,23 +59,23 @@ export function judge({ before, around, fault, mayFail }: History): Judgement {
   return judgement;
 }
 
-/** What is wrong already while nothing happens; a drill would say nothing then. */
-export function wrongBefore(before: readonly Asked[]): readonly string[] {
+/** Returns the problems in the baseline. With any, the drill would prove nothing. */
+export function wrongBefore(before: readonly RequestRecord[]): readonly string[] {
   return [...new Set(before.flatMap(({ problem }) => problem ?? []))];
 }
 
-/** These say that the request came at a bad time, not that something is missing. */
+/** These statuses mean that the request came at a bad time, not that a session is missing. */
 const COMES_LATER = new Set([408, 425, 429]);
 const NOT_MODIFIED = 304;
 
-/** What the answers to each step were like. */
-interface Usual {
+/** What the baseline's responses to one step were like. */
+interface Baseline {
   readonly kinds: ReadonlySet<number>;
-  /** Cookies change now and then, whatever happens. */
+  /** The step changes cookies even without a fault. */
   readonly changesCookies: boolean;
 }
 
-function usualAnswers(before: readonly Asked[]): ReadonlyMap<string, Usual> {
+function baselines(before: readonly RequestRecord[]): ReadonlyMap<string, Baseline> {
   const bySteps = Map.groupBy(before, ({ step }) => step);
   return new Map(
     [...bySteps].map(([step, requests]) => [
@@ -88,33 +88,37 @@ function usualAnswers(before: readonly Asked[]): ReadonlyMap<string, Usual> {
   );
 }
 
-function lostSession(request: Asked, usual: Usual | undefined, before: readonly Asked[]): string | undefined {
+function lostSession(
+  request: RequestRecord,
+  usual: Baseline | undefined,
+  before: readonly RequestRecord[],
+): string | undefined {
   const { step, status, problem, losesCookie } = request;
   if (status === undefined || status >= 500 || COMES_LATER.has(status)) return undefined;
   if (problem !== undefined) return problem;
   if (usual === undefined) return unlikeOtherSteps(request, before);
-  // Such as a way to the log-in page.
+  // An example is a redirect to the login page.
   if (!usual.kinds.has(kindOf(request))) return `${step}: ${status}, which it never was before`;
   if (losesCookie && !usual.changesCookies) return `${step}: the user got a new session`;
   return undefined;
 }
 
-/** A step that nobody took before the fault may lead elsewhere, or change a cookie, only as another step did. */
-function unlikeOtherSteps(request: Asked, before: readonly Asked[]): string | undefined {
+/** A step without a baseline may redirect or change a cookie only in a way that another step did. */
+function unlikeOtherSteps(request: RequestRecord, before: readonly RequestRecord[]): string | undefined {
   const { step, status, losesCookie } = request;
   const leadsElsewhere = kindOf(request) === 3 && status !== NOT_MODIFIED;
   if (!leadsElsewhere && !losesCookie) return undefined;
   if (before.some((other) => kindOf(other) === kindOf(request) && other.losesCookie === losesCookie))
     return undefined;
   const answer = `${status}${losesCookie ? ' with a new session' : ''}`;
-  return `${step}: ${answer}, which no step had before; nobody had taken this one, see --calm`;
+  return `${step}: ${answer}, which no step had before; this step has no baseline, see --calm`;
 }
 
-/** Right, elsewhere, or wrong. */
-function kindOf({ status = 0 }: Asked): number {
+/** Returns the status class, such as 2 for success and 3 for a redirect. */
+function kindOf({ status = 0 }: RequestRecord): number {
   return Math.floor(status / 100);
 }
 
-function wasUnderWay({ sent, answered }: Asked, { began, gone }: Fault): boolean {
+function wasUnderWay({ sent, answered }: RequestRecord, { began, gone }: FaultTimeline): boolean {
   return sent <= gone && answered >= began;
 }

@@ -1,7 +1,7 @@
 /**
- * Runs migrations of the drill's own, in a schema of its own, and kills the migrator again and again while it is at work. Each step
- * adds a column and then a row that needs it: so a statement that is left out or applied twice shows. An old version, which
- * knows none of these columns, uses the table all the time.
+ * The `kill-migrator` drill runs its own migrations in a schema of its own, and kills the migrator repeatedly. Each
+ * step adds a column and then a row that needs it, so a statement that is skipped or applied twice is detected. An old
+ * version that knows none of these columns uses the table throughout.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,44 +17,44 @@ import { errorNumber } from '../database/server-error.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import { leaveDatabase } from '../database/leave-database.ts';
 import { DEADLOCK, NO_SUCH_TABLE, OldVersion } from './old-version.ts';
-import { passingFolder, type PassingFolder } from './passing-folder.ts';
+import { temporaryFolder, type TemporaryFolder } from './temporary-folder.ts';
 import { requireFreeSchema } from './writes.ts';
 
 const STEPS = Array.from({ length: 30 }, (_, index) => index + 1);
-/** The migrator is killed when so many steps are done, within the time of one more. */
+/** The migrator is killed after these numbers of steps, at a random point of the next one. */
 const KILLED_AFTER = [1, 5, 10, 15, 20];
-/** In ms. */
+/** The duration of a step, the polling interval and the timeout of a run, in ms. */
 const STEP_TIME = 20;
-const LOOK_INTERVAL = 10;
+const POLL_INTERVAL = 10;
 const RUN_TIMEOUT = 120_000;
-/** Of a look that meets a change of the table: more than there are of those. */
+/** A read is retried when it collides with a schema change. This is more than the number of changes. */
 const MOST_TRIES = 2 * STEPS.length;
 
-export interface MigratorScene {
-  /** Of an account that may make the schema. */
+export interface MigratorSetup {
+  /** The URL of an account that may create the schema. */
   readonly url: string;
-  /** A program for Node that knows `migrate run --folder`. */
+  /** The Node program that implements `migrate run --folder`. */
   readonly program: string;
-  /** Where the migrator looks for a server as its shadow, as in PATH. */
+  /** Where the migrator looks for mariadbd for its shadow database, in the format of PATH. */
   readonly searchPath: string;
   readonly signal: AbortSignal;
 }
 
 export interface KilledMigrator {
-  /** How often it was at work when it was killed. */
+  /** How often it was killed while it was running. */
   readonly kills: number;
   readonly statements: number;
-  /** What was not applied exactly once, or was refused to the old version; a sentence each. */
+  /** A sentence for each statement that was not applied exactly once, and for an error of the old version. */
   readonly wrong: readonly string[];
 }
 
 /** @throws Interrupted */
-export async function killMigrator(scene: MigratorScene): Promise<KilledMigrator> {
+export async function killMigrator(scene: MigratorSetup): Promise<KilledMigrator> {
   requireFreeSchema(scene.url);
   const sql = await createConnection(connectionOptions(scene.url));
-  // Its end is seen by whoever asks next.
+  // A lost connection is reported by the next query.
   sql.on('error', () => undefined);
-  const folder = await passingFolder('holdfast-drill-');
+  const folder = await temporaryFolder('holdfast-drill-');
   const old = new OldVersion(scene.url);
   try {
     await sql.query(`CREATE OR REPLACE DATABASE ${DRILL_SCHEMA}`);
@@ -69,13 +69,16 @@ export async function killMigrator(scene: MigratorScene): Promise<KilledMigrator
   } finally {
     await old.end();
     await folder.remove();
-    // Otherwise the next drill removes it.
+    // If this fails, the next drill removes the schema.
     await sql.query(`DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`).catch(() => undefined);
     await leaveDatabase(sql);
   }
 }
 
-/** @returns how many statements they have */
+/**
+ * Writes the drill's migration file.
+ * @returns the number of statements
+ */
 async function writeMigrations(folder: string): Promise<number> {
   const statements = [
     'CREATE TABLE applied (id INT AUTO_INCREMENT PRIMARY KEY, step INT NOT NULL) ENGINE = InnoDB;',
@@ -96,8 +99,8 @@ interface RunEnd {
 
 async function runUntil(
   isTime: () => Promise<boolean>,
-  { path: folder, hold }: PassingFolder,
-  scene: MigratorScene,
+  { path: folder, hold }: TemporaryFolder,
+  scene: MigratorSetup,
 ): Promise<RunEnd> {
   const { url, program, searchPath, signal } = scene;
   const DATABASE_URL = connectionUrl({ ...parseConnectionUrl(url), database: DRILL_SCHEMA });
@@ -113,7 +116,7 @@ async function runUntil(
   const limit = AbortSignal.any([signal, AbortSignal.timeout(RUN_TIMEOUT)]);
   const runs = (): boolean => migrator.exitCode === null && migrator.signalCode === null;
   try {
-    while (runs() && !limit.aborted && !(await isTime())) await sleep(LOOK_INTERVAL);
+    while (runs() && !limit.aborted && !(await isTime())) await sleep(POLL_INTERVAL);
     await sleep(Math.random() * STEP_TIME);
   } finally {
     migrator.kill('SIGKILL');
@@ -124,7 +127,7 @@ async function runUntil(
   if (isKilled || migrator.exitCode === 0) return { isKilled };
   return {
     isKilled,
-    problem: `the migrator did not go on by itself: ${said.trim().split('\n').slice(-2).join(' ')}`,
+    problem: `the migrator did not resume by itself: ${said.trim().split('\n').slice(-2).join(' ')}`,
   };
 }
 
@@ -138,7 +141,7 @@ async function appliedSteps(sql: Connection, tries = MOST_TRIES): Promise<number
   } catch (error) {
     if (errorNumber(error) === NO_SUCH_TABLE) return [];
     if (errorNumber(error) !== DEADLOCK || tries === 1) throw error;
-    await sleep(LOOK_INTERVAL);
+    await sleep(POLL_INTERVAL);
     return appliedSteps(sql, tries - 1);
   }
 }

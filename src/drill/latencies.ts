@@ -1,11 +1,10 @@
-/** How long users waited for right answers before a fault, until everything was ready again, and after that. Pure. */
-import type { Asked } from '../load/asked.ts';
-import type { Fault } from './judge.ts';
+/** Summarises the latency of correct responses before a fault, during it, and after the recovery. Pure. */
+import type { RequestRecord } from '../load/request-record.ts';
+import type { FaultTimeline } from './judge.ts';
 
-/** ms, from the time at which a request was due; none without answers. */
+/** Latencies in ms from each request's scheduled time. */
 export interface Latency {
   readonly median: number;
-  /** 99 of 100 waited no longer. */
   readonly p99: number;
   readonly longest: number;
 }
@@ -16,7 +15,7 @@ export interface Latencies {
   readonly after?: Latency;
 }
 
-export function latencies(requests: readonly Asked[], { began, back }: Fault): Latencies {
+export function latencies(requests: readonly RequestRecord[], { began, back }: FaultTimeline): Latencies {
   const right = requests.filter(({ problem }) => problem === undefined);
   const parts = Map.groupBy(right, ({ due, answered }) =>
     answered < began ? 'before' : due <= back ? 'during' : 'after',
@@ -24,7 +23,7 @@ export function latencies(requests: readonly Asked[], { began, back }: Fault): L
   return Object.fromEntries([...parts].map(([part, of]) => [part, latencyOf(of)]));
 }
 
-function latencyOf(requests: readonly Asked[]): Latency {
+function latencyOf(requests: readonly RequestRecord[]): Latency {
   const waits = requests.map(({ due, answered }) => answered - due).toSorted((a, b) => a - b);
   const at = (share: number): number => Math.round(waits[Math.ceil(share * waits.length) - 1] ?? 0);
   return { median: at(0.5), p99: at(0.99), longest: at(1) };

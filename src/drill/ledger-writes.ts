@@ -1,4 +1,4 @@
-/** Appends to a log of the drill's own, and keeps the receipts. The log has to agree with each of them afterwards. */
+/** Appends to the drill's own log and keeps the receipts. Afterwards the log must match every receipt. */
 import { randomUUID } from 'node:crypto';
 import { sleep } from '../base/sleep.ts';
 import type { Ledger } from '../ledger/client/ledger.ts';
@@ -43,7 +43,7 @@ export class LedgerWrites implements Writes {
     }
   }
 
-  /** The entries stay: nothing can remove them. */
+  /** The entries stay, because a log is append-only. */
   async end(): Promise<void> {
     this.#over.abort();
     await this.#done;
@@ -51,7 +51,7 @@ export class LedgerWrites implements Writes {
 
   async #write(): Promise<void> {
     while (!this.#over.signal.aborted) {
-      // Only what was acknowledged counts.
+      // Only acknowledged appends count.
       await this.#append().catch(() => undefined);
       await sleep(WRITE_PAUSE);
     }
@@ -65,9 +65,9 @@ export class LedgerWrites implements Writes {
 type Numbered = Omit<Receipt, 'log'>;
 
 /**
- * The numbers of the receipts whose entry is missing, changed, behind a gap, or not after the one before. Pure.
- * @param receipts in the order in which they were given
- * @param entries of the log, from that of the first receipt on
+ * Returns the numbers of the receipts whose entry is missing, changed, after a gap or out of order. Pure.
+ * @param receipts in the order in which they were issued
+ * @param entries the log from the first receipt on
  */
 export function brokenReceipts(receipts: readonly Numbered[], entries: readonly Numbered[]): number[] {
   const first = receipts[0]?.seq ?? 1;

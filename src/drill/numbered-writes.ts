@@ -1,6 +1,6 @@
 /**
- * Writes numbers into the application's database, one after the other, in a schema of its own, and remembers which of them
- * the server has acknowledged. What it acknowledged has to be there afterwards, whatever has died.
+ * Inserts consecutive numbers into a schema of its own in the application's database, and remembers which ones the
+ * server has acknowledged. Those must all be there afterwards, whatever has crashed.
  */
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { OperationError } from '../base/errors.ts';
@@ -21,13 +21,13 @@ import {
 } from './writes.ts';
 
 const TABLE = `${DRILL_SCHEMA}.written`;
-/** Before a new connection is tried; ms. */
+/** The pause before reconnecting, in ms. */
 const CONNECT_PAUSE = 100;
-/** A server that stands still, and a proxy that waits for one, say nothing; ms. */
-const ANSWER_TIMEOUT = 3_000;
-/** Of a statement that makes, reads or removes the whole table; ms. */
+/** A frozen server, or a proxy that waits for one, sends no error, so every write has this timeout, in ms. */
+const WRITE_TIMEOUT = 3_000;
+/** The timeout of a statement that creates, reads or drops the whole table, in ms. */
 const TABLE_TIMEOUT = 15_000;
-/** The server knows the table, and InnoDB has lost it. */
+/** This error means that the server knows the table but InnoDB has lost it. */
 const NOT_IN_ENGINE = 1932;
 
 export class NumberedWrites implements Writes {
@@ -40,8 +40,8 @@ export class NumberedWrites implements Writes {
   #done: Promise<void> | undefined;
 
   /**
-   * @param url of an account that may make the schema
-   * @param patience how long the database may stay away; ms
+   * @param url the URL of an account that may create the schema
+   * @param patience how long the database may be unavailable, in ms
    */
   constructor(url: string, patience = WRITES_TIMEOUT) {
     requireFreeSchema(url);
@@ -77,7 +77,7 @@ export class NumberedWrites implements Writes {
     await this.#done;
     const drop = (sql: Connection): Promise<unknown> =>
       rowsOf(sql, `DROP DATABASE IF EXISTS ${DRILL_SCHEMA}`);
-    // Nobody waits for the database a second time, or after Ctrl-C.
+    // There is only one attempt after Ctrl-C, or if the database has already timed out once.
     await (this.#staysAway || signal?.aborted === true ? this.#once(drop) : this.#ask(drop, signal));
   }
 
@@ -87,11 +87,11 @@ export class NumberedWrites implements Writes {
       const number = (this.#tried += 1);
       try {
         sql ??= await this.#connect();
-        await sql.query({ sql: `INSERT INTO ${TABLE} VALUES (?)`, timeout: ANSWER_TIMEOUT }, [number]);
+        await sql.query({ sql: `INSERT INTO ${TABLE} VALUES (?)`, timeout: WRITE_TIMEOUT }, [number]);
         this.#acknowledged.push(number);
         await sleep(WRITE_PAUSE);
       } catch {
-        // It may have been written or not: only what was acknowledged counts.
+        // The row may or may not have been written. Only acknowledged writes count.
         sql?.destroy();
         sql = undefined;
         await sleep(CONNECT_PAUSE);
@@ -101,13 +101,16 @@ export class NumberedWrites implements Writes {
   }
 
   async #connect(): Promise<Connection> {
-    const sql = await createConnection({ ...connectionOptions(this.#url), connectTimeout: ANSWER_TIMEOUT });
-    // Its end is seen by whoever asks next.
+    const sql = await createConnection({ ...connectionOptions(this.#url), connectTimeout: WRITE_TIMEOUT });
+    // A lost connection is reported by the next query.
     sql.on('error', () => undefined);
     return sql;
   }
 
-  /** The server may just be coming back. @throws Interrupted */
+  /**
+   * Runs `work` with retries, because the server may still be recovering.
+   * @throws Interrupted
+   */
   async #ask<Result>(work: (sql: Connection) => Promise<Result>, signal?: AbortSignal): Promise<Result> {
     const limit = AbortSignal.timeout(this.#patience);
     for (;;) {
@@ -116,7 +119,7 @@ export class NumberedWrites implements Writes {
       } catch (cause) {
         if (signal?.aborted === true) throw new Interrupted();
         this.#staysAway = limit.aborted;
-        if (limit.aborted) throw new OperationError('the database does not answer the drill', { cause });
+        if (limit.aborted) throw new OperationError('the database does not respond to the drill', { cause });
         await sleep(CONNECT_PAUSE);
       }
     }
@@ -136,7 +139,7 @@ async function rowsOf(sql: Connection, statement: string): Promise<RowDataPacket
   return (await sql.query<RowDataPacket[]>({ sql: statement, timeout: TABLE_TIMEOUT }))[0];
 }
 
-/** With the table all of them are lost. */
+/** If the table is gone, all numbers are lost. */
 async function numbersIn(sql: Connection): Promise<ReadonlySet<number>> {
   try {
     return new Set((await rowsOf(sql, `SELECT number FROM ${TABLE}`)).map((row) => Number(row['number'])));
@@ -147,7 +150,7 @@ async function numbersIn(sql: Connection): Promise<ReadonlySet<number>> {
   }
 }
 
-/** What was acknowledged and is not there. Pure. */
+/** Returns the acknowledged numbers that were not found. Pure. */
 export function missing(acknowledged: readonly number[], found: ReadonlySet<number>): readonly number[] {
   return acknowledged.filter((number) => !found.has(number));
 }

@@ -1,4 +1,7 @@
-/** Uses the table of the drill's migrations as a version does that knows only its first columns. Nothing may be refused to it. */
+/**
+ * Uses the table of the drill's migrations like an old version that knows only its first columns. None of its
+ * statements may fail.
+ */
 import { createConnection, type Connection } from 'mysql2/promise';
 import { messageOf } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
@@ -13,7 +16,7 @@ const STATEMENTS = [
   `SELECT id, step FROM ${DRILL_SCHEMA}.applied ORDER BY id DESC LIMIT 1`,
 ];
 export const NO_SUCH_TABLE = 1146;
-/** "Try again", which Galera says to whoever meets a change of the schema. */
+/** Galera returns this retryable error to a statement that collides with a schema change. */
 export const DEADLOCK = 1213;
 
 export class OldVersion {
@@ -26,7 +29,7 @@ export class OldVersion {
     this.#url = url;
   }
 
-  /** It begins as soon as the table is there. */
+  /** Its statements count from the moment the table exists. */
   start(): void {
     this.#done = this.#work().then(
       () => [],
@@ -34,7 +37,7 @@ export class OldVersion {
     );
   }
 
-  /** @returns what has ended it early, as a sentence */
+  /** @returns the error that stopped it early, if any */
   async end(): Promise<string[]> {
     this.#over.abort();
     return (await this.#done) ?? [];
@@ -42,7 +45,7 @@ export class OldVersion {
 
   async #work(): Promise<void> {
     const sql = await createConnection(connectionOptions(this.#url));
-    // Its end is seen by whoever asks next.
+    // A lost connection is reported by the next query.
     sql.on('error', () => undefined);
     try {
       while (!this.#over.signal.aborted) {

@@ -12,8 +12,8 @@ import type { Drill } from './drills.ts';
 import { DrillNotApplicable, type ActiveDrill, type DrillEnvironment, type Fault } from './faults/fault.ts';
 import { untilHealthy } from './health.ts';
 import { LedgerWrites } from './ledger-writes.ts';
-import { hasPassed, type Shown } from './report.ts';
-import { runDrill } from './run-drill.ts';
+import { hasPassed, type DrillReport } from './report.ts';
+import { runDrill } from './timeline.ts';
 import { whatMoved, whatWasLost } from './what-moved.ts';
 import type { Writes } from './writes.ts';
 
@@ -25,7 +25,7 @@ const POLL_INTERVAL = 100;
 export const USERS = 40;
 
 /** @throws DrillNotApplicable before anything has been done */
-export async function runOneDrill(drill: Drill, environment: DrillEnvironment): Promise<Shown> {
+export async function runOneDrill(drill: Drill, environment: DrillEnvironment): Promise<DrillReport> {
   const { load } = environment;
   // Each drill starts new users, because an earlier drill may have lost sessions.
   const problems = await load.startUsers(USERS);
@@ -38,14 +38,14 @@ export async function runOneDrill(drill: Drill, environment: DrillEnvironment): 
   }
 }
 
-async function withWrites(drill: Drill, environment: DrillEnvironment): Promise<Shown> {
+async function withWrites(drill: Drill, environment: DrillEnvironment): Promise<DrillReport> {
   const { status, problem } = await untilHealthy(environment);
   if (status === undefined || problem !== undefined)
     throw new OperationError(`nothing was done: ${problem ?? 'its status is not known'}`);
   const writes = await writesFor(drill, status, environment);
   const drilled: ActiveDrill = { ...environment, status, ...defined({ writes }) };
   const fault = await environment.faultFor(drill.name, drilled);
-  let shown: Shown | undefined;
+  let shown: DrillReport | undefined;
   try {
     await writes?.start(environment.interrupted);
     shown = await injectAndObserve(drill, fault, drilled);
@@ -89,7 +89,7 @@ async function untilSafe({ database }: Status, { lease, interrupted }: DrillEnvi
   }
 }
 
-async function injectAndObserve(drill: Drill, fault: Fault, environment: ActiveDrill): Promise<Shown> {
+async function injectAndObserve(drill: Drill, fault: Fault, environment: ActiveDrill): Promise<DrillReport> {
   const { target, load, steps, calm, writes, status: before } = environment;
   let after = before;
   const outcome = await runDrill({

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drillsOn } from './drills.ts';
 import { latencies } from './latencies.ts';
-import { hasPassed, textReport, type Shown } from './report.ts';
-import type { Outcome } from './run-drill.ts';
+import { hasPassed, textReport, type DrillReport } from './report.ts';
+import type { DrillOutcome } from './timeline.ts';
 
 const request = { user: 1, step: 'GET /', due: 0, sent: 0, answered: 9, repeated: 0, losesCookie: false };
 const findings = [{ request, what: 'GET /: wrong' }];
 
-function shown(outcome: Partial<Outcome>, lost: readonly string[] = []): Shown {
+function shown(outcome: Partial<DrillOutcome>, lost: readonly string[] = []): DrillReport {
   const [drill = assert.fail()] = drillsOn('machine');
   const nothing = { lostSessions: [], failed: [], tolerated: [], askedAgain: 0 };
   const figures = { requests: 1, began: 10, backAfter: 20 };

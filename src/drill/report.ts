@@ -1,31 +1,31 @@
-/** What a drill has shown, for people and for programs. Pure. */
+/** Formats the result of a drill as text and as JSON. Pure. */
 import { counted } from '../base/format.ts';
 import type { Drill } from './drills.ts';
-import type { Finding } from './judge.ts';
+import type { RequestFinding } from './judge.ts';
 import type { Latency } from './latencies.ts';
-import type { Outcome } from './run-drill.ts';
+import type { DrillOutcome } from './timeline.ts';
 
-export interface Shown {
+export interface DrillReport {
   readonly drill: Drill;
-  readonly outcome: Outcome;
-  /** What is at another place or new since, and what the application itself says that it has lost. */
+  readonly outcome: DrillOutcome;
+  /** What has moved or been replaced, and what the application itself reports as lost. */
   readonly moved: readonly string[];
   readonly lost: readonly string[];
-  /** What else is not as it is promised, or could not be checked. */
+  /** Other broken promises, and checks that could not be made. */
   readonly wrong: readonly string[];
-  /** How many writes of the drill's own were acknowledged, if it made any. */
+  /** How many of the drill's own writes were acknowledged, if it made any. */
   readonly writes?: number;
 }
 
-/** So many kinds of failures are told; `--json` has all. */
+/** This many kinds of failure are printed. `--json` has all of them. */
 const MOST_KINDS = 5;
 
-export function hasPassed({ outcome, lost, wrong }: Shown): boolean {
+export function hasPassed({ outcome, lost, wrong }: DrillReport): boolean {
   const { lostSessions, failed, notBack } = outcome;
   return lostSessions.length + failed.length + lost.length + wrong.length === 0 && notBack === undefined;
 }
 
-export function textReport(shown: Shown): string {
+export function textReport(shown: DrillReport): string {
   const { drill, outcome, moved, lost, wrong, writes } = shown;
   const { requests, lostSessions, failed, tolerated, askedAgain, latencies, notBack } = outcome;
   const { before, during, after } = latencies;
@@ -34,12 +34,10 @@ export function textReport(shown: Shown): string {
     `  requests   ${requests}, of which ${lostSessions.length + failed.length + tolerated.length} failed`,
     ...(askedAgain === 0
       ? []
-      : [
-          `  waited     ${counted(askedAgain, 'request')} had to be sent again later, and had a right answer then`,
-        ]),
+      : [`  waited     ${counted(askedAgain, 'request')} had to be retried, and then succeeded`]),
     ...(writes === undefined ? [] : [`  writes     ${writes} were acknowledged by the ${drill.writesTo}`]),
     ...kindsOf(tolerated).map((text) => `  tolerated  ${text}`),
-    `  latency    before ${words(before)}; until all was ready ${words(during)}; after ${words(after)}`,
+    `  latency    before ${describeLatency(before)}; until all was ready ${describeLatency(during)}; after ${describeLatency(after)}`,
     ...kindsOf(lostSessions).map((text) => `  ✘ lost     ${text}`),
     ...lost.map((text) => `  ✘ lost     ${text}`),
     ...kindsOf(failed).map((text) => `  ✘ failed   ${text}`),
@@ -49,10 +47,11 @@ export function textReport(shown: Shown): string {
   ].join('\n');
 }
 
-export function jsonReport(shown: Shown): object {
+export function jsonReport(shown: DrillReport): object {
   const { drill, outcome, moved, lost, wrong, writes } = shown;
   const { lostSessions, failed, tolerated, began, ...figures } = outcome;
-  const told = (findings: readonly Finding[]): object[] => findings.map((one) => toldOf(one, began));
+  const told = (findings: readonly RequestFinding[]): object[] =>
+    findings.map((one) => findingAsJson(one, began));
   return {
     name: drill.name,
     passed: hasPassed(shown),
@@ -67,14 +66,17 @@ export function jsonReport(shown: Shown): object {
   };
 }
 
-/** `sent` is ms from the beginning of the fault, `after` ms from when the request was due until it was answered or lost. */
-function toldOf({ request, what }: Finding, began: number): object {
+/**
+ * `sent` is in ms since the fault began, and `after` in ms from the request's scheduled time to its response or
+ * failure.
+ */
+function findingAsJson({ request, what }: RequestFinding, began: number): object {
   const { user, status, due, sent, answered } = request;
   const [since, after] = [sent - began, answered - due].map(Math.round);
   return { user, what, status: status ?? null, sent: since, after };
 }
 
-function kindsOf(findings: readonly Finding[]): string[] {
+function kindsOf(findings: readonly RequestFinding[]): string[] {
   const kinds = [...Map.groupBy(findings, ({ what }) => what)].toSorted(
     ([, a], [, b]) => b.length - a.length,
   );
@@ -85,7 +87,7 @@ function kindsOf(findings: readonly Finding[]): string[] {
   return kinds.length > MOST_KINDS ? [...told, `and ${kinds.length - MOST_KINDS} other kinds`] : told;
 }
 
-function words(latency: Latency | undefined): string {
-  if (latency === undefined) return 'no answer';
-  return `${latency.median} ms (99 %: ${latency.p99} ms, longest: ${latency.longest} ms)`;
+function describeLatency(latency: Latency | undefined): string {
+  if (latency === undefined) return 'no response';
+  return `${latency.median} ms (p99: ${latency.p99} ms, longest: ${latency.longest} ms)`;
 }

@@ -6,7 +6,7 @@ import { onPlatform } from '../client/connect.ts';
 import { drillsOn, type Drill } from './drills.ts';
 import type { DrillSettings } from './environment.ts';
 import { runOneDrill } from './one-drill.ts';
-import { hasPassed, type Shown } from './report.ts';
+import { hasPassed, type DrillReport } from './report.ts';
 import { runInSequence, type DrillsResult } from './sequence.ts';
 
 export function availableDrills(target: Target): readonly Drill[] {
@@ -17,7 +17,7 @@ export function availableDrills(target: Target): readonly Drill[] {
 export async function runDrills(
   target: Target,
   drills: readonly Drill[],
-  { onReport, ...settings }: DrillSettings & { readonly onReport: (report: Shown) => void },
+  { onReport, ...settings }: DrillSettings & { readonly onReport: (report: DrillReport) => void },
 ): Promise<DrillsResult> {
   const { withEnvironment } = await onPlatform(target, {
     machine: () => import('./machine/environment.ts'),
@@ -26,7 +26,7 @@ export async function runDrills(
   let result: DrillsResult | undefined;
   try {
     return await withEnvironment(target, settings, async (environment) => {
-      const run = async (drill: Drill): Promise<Shown> => {
+      const run = async (drill: Drill): Promise<DrillReport> => {
         const report = await runOneDrill(drill, environment);
         onReport(report);
         return report;

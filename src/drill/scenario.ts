@@ -3,7 +3,7 @@ import type { Scenario } from '../load/scenario/scenario.ts';
 import { USERS } from './one-drill.ts';
 
 /** Completes the refusal to run on an installation without `testing: true`. */
-export const DRILL_WARNING = 'a drill lets parts of it die while it is used';
+export const DRILL_WARNING = 'a drill crashes parts of it under load';
 
 /** The think time is short so that even a brief outage hits some requests, in ms. */
 const THINK = 400;

@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drillsOn, type Drill } from './drills.ts';
-import type { Shown } from './report.ts';
+import type { DrillReport } from './report.ts';
 import { runInSequence, type DrillsResult } from './sequence.ts';
 
 test('the drills after one that the application has not come back from are named as left out', async () => {
   const told: string[] = [];
   const { shown, skipped } = await runInSequence(
     drillsOn('machine').slice(0, 3),
-    (drill) => Promise.resolve({ drill, outcome: { notBack: 'not ready again' } } as Shown),
+    (drill) => Promise.resolve({ drill, outcome: { notBack: 'not ready again' } } as DrillReport),
     (text) => told.push(text),
   );
   assert.deepEqual([shown.length, skipped.map(({ name }) => name)], [1, ['freeze-instance', 'restart']]);
-  assert.equal(told[1], '  restart is left out: the application may not be whole after kill-instance');
+  assert.equal(told[1], '  restart is left out: the application may not be healthy after kill-instance');
 });
 
 test('a destructive drill runs only when it is the one that was named', async () => {
   const run = (drills: readonly Drill[]): Promise<DrillsResult> =>
     runInSequence(
       drills,
-      (drill) => Promise.resolve({ drill, outcome: {} } as Shown),
+      (drill) => Promise.resolve({ drill, outcome: {} } as DrillReport),
       () => undefined,
     );
   const all = drillsOn('cluster');

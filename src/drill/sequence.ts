@@ -1,10 +1,10 @@
 /** Runs several drills one after the other. */
 import type { Drill } from './drills.ts';
 import { DrillNotApplicable } from './faults/fault.ts';
-import type { Shown } from './report.ts';
+import type { DrillReport } from './report.ts';
 
 export interface DrillsResult {
-  readonly shown: readonly Shown[];
+  readonly shown: readonly DrillReport[];
   readonly skipped: readonly { readonly name: string; readonly reason: string }[];
 }
 
@@ -14,10 +14,10 @@ export interface DrillsResult {
  */
 export async function runInSequence(
   drills: readonly Drill[],
-  carryOut: (drill: Drill) => Promise<Shown>,
+  carryOut: (drill: Drill) => Promise<DrillReport>,
   tell: (text: string) => void,
 ): Promise<DrillsResult> {
-  const [shown, skipped] = [[] as Shown[], [] as DrillsResult['skipped'][number][]];
+  const [shown, skipped] = [[] as DrillReport[], [] as DrillsResult['skipped'][number][]];
   const skip = ({ name }: Drill, reason: string): void => {
     skipped.push({ name, reason });
     tell(`  ${name} is left out: ${reason}`);
@@ -29,7 +29,7 @@ export async function runInSequence(
       if (drill.isDestructive && drills.length > 1)
         skip(drill, 'it destroys data, so it runs only by its name');
       else if (broken === undefined) shown.push(await carryOut(drill));
-      else skip(drill, `the application may not be whole after ${broken.drill.name}`);
+      else skip(drill, `the application may not be healthy after ${broken.drill.name}`);
     } catch (error) {
       if (!(error instanceof DrillNotApplicable) || drills.length === 1) throw error;
       skip(drill, error.message);

@@ -19,7 +19,7 @@ function status(epoch: number, lostAt?: number): Status {
 
 test('sessions that the application says to have lost during a drill are caught, and no earlier ones', () => {
   assert.deepEqual(whatWasLost(status(4), status(7, 5)), [
-    'login: the sessions of 25 % of its users, since nobody else had them',
+    'login: the sessions of 25 % of its users, which had no replica',
   ]);
   assert.deepEqual(whatWasLost(status(4, 4), status(7, 4)), []);
   assert.deepEqual(whatWasLost(status(4), status(7)), []);

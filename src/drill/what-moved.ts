@@ -12,7 +12,7 @@ function movedWrites(before: Status, { database }: Status): string[] {
     members?.find(({ role }) => role === 'primary'),
   );
   if (was === undefined || now === undefined || (was.id === now.id && was.pid === now.pid)) return [];
-  return [was.id === now.id ? `${now.id} was started again` : `${now.id} takes the writes, after ${was.id}`];
+  return [was.id === now.id ? `${now.id} was restarted` : `${now.id} is the primary, in place of ${was.id}`];
 }
 
 /** Returns the session losses that the application itself has recorded. */
@@ -21,7 +21,7 @@ export function whatWasLost(before: Status, after: Status): string[] {
     const known = earlier(before, name)?.epoch ?? epoch ?? 0;
     return lost === undefined || lost.epoch <= known
       ? []
-      : [`${name}: the sessions of ${percent(lost.slots / SLOTS)} of its users, since nobody else had them`];
+      : [`${name}: the sessions of ${percent(lost.slots / SLOTS)} of its users, which had no replica`];
   });
 }
 
@@ -30,18 +30,18 @@ function movedIn(before: ServiceStatus | undefined, { instances }: ServiceStatus
   const now = instances.flatMap(({ id, incarnation, share }) => {
     const was = known.get(id);
     known.delete(id);
-    const users = shareWords(was?.share, share);
+    const users = describeShare(was?.share, share);
     if (was === undefined) return [`${id} is new${users}`];
     if (was.incarnation !== incarnation) return [`${id} was replaced${users}`];
-    return users === '' ? [] : [`${id} runs on${users}`];
+    return users === '' ? [] : [`${id} keeps running${users}`];
   });
-  return [...now, ...[...known.keys()].map((id) => `${id} has ended`)];
+  return [...now, ...[...known.keys()].map((id) => `${id} has stopped`)];
 }
 
 /** A smaller change of a share is not worth reporting. */
 const SAME_SHARE = 0.01;
 
-function shareWords(before = 0, after = 0): string {
+function describeShare(before = 0, after = 0): string {
   if (Math.abs(before - after) < SAME_SHARE) return '';
   return `; it has ${percent(after)} of the users, after ${percent(before)}`;
 }

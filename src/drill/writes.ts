@@ -1,4 +1,4 @@
-/** What a drill writes itself, so that there is something that could be lost. */
+/** The writes that a drill makes itself, so that there is something to lose. */
 import { abortable } from '../base/abortable.ts';
 import { UserError } from '../base/errors.ts';
 import { sleep } from '../base/sleep.ts';
@@ -6,32 +6,39 @@ import { DRILL_SCHEMA } from '../database/accounts.ts';
 import { parseConnectionUrl } from '../database/connection-url.ts';
 import { Interrupted } from '../load/interrupted.ts';
 
-/** Between two writes; ms. */
+/** The pause between two writes, in ms. */
 export const WRITE_PAUSE = 10;
-/** How long writes may stay away after a fault; ms. */
+/** How long writes may be unavailable after a fault, in ms. */
 export const WRITES_TIMEOUT = 60_000;
 
-/** Writes that go on while something happens to the database or the ledger. */
+/** A stream of writes that continues during a fault of the database or the ledger. */
 export interface Writes {
-  /** How many are acknowledged, as far as it is known here. */
+  /** How many writes are known to be acknowledged. */
   readonly count: number;
   start(signal?: AbortSignal): Promise<void>;
-  /** Resolves when a write that was begun after the call is acknowledged; false when none is for too long. */
+  /** Resolves when a write that started after this call is acknowledged, or with false on a timeout. */
   next(signal: AbortSignal): Promise<boolean>;
-  /** Stops writing. @returns the numbers that were acknowledged and are not there. @throws when that can't be seen */
+  /**
+   * Stops writing.
+   * @returns the numbers that were acknowledged but are missing
+   * @throws when that cannot be checked
+   */
   lost(signal?: AbortSignal): Promise<readonly number[]>;
-  /** Takes everything of its own away; once `signal` is aborted, that is tried once only. */
+  /** Removes everything that it has created. Once `signal` is aborted, it makes only one attempt. */
   end(signal?: AbortSignal): Promise<void>;
 }
 
-/** False when writes stay away for too long. */
+/** Resolves with false when no write is acknowledged in time. */
 export async function untilAcknowledged(isExpected: () => boolean, signal: AbortSignal): Promise<boolean> {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(WRITES_TIMEOUT)]);
   while (!isExpected() && !limit.aborted) await sleep(WRITE_PAUSE);
   return isExpected();
 }
 
-/** Waits for `work` no longer than until the user has ended it. @throws Interrupted */
+/**
+ * Waits for `work` until the user interrupts.
+ * @throws Interrupted
+ */
 export async function unlessInterrupted<Result>(
   work: Promise<Result>,
   signal?: AbortSignal,
@@ -42,7 +49,10 @@ export async function unlessInterrupted<Result>(
   });
 }
 
-/** A drill removes its schema. @throws UserError when that is the application's */
+/**
+ * A drill drops its schema afterwards.
+ * @throws UserError when that is the application's own database
+ */
 export function requireFreeSchema(url: string): void {
   if (parseConnectionUrl(url).database === DRILL_SCHEMA)
     throw new UserError(

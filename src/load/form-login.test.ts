@@ -8,7 +8,7 @@ import { text as textOf } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { readScenario } from './scenario/read-scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
-import { UserGroup } from './user-group.ts';
+import { UserGroup } from './generator/user-group.ts';
 
 /** By the name of its field, how each framework writes the token into a page. */
 const PAGES: Readonly<Record<string, (token: string) => string>> = {

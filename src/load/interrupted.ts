@@ -1,8 +1,8 @@
 import { OperationError } from '../base/errors.ts';
 
-/** Thrown when the user has ended it. */
+/** Thrown when the user interrupts a load test. */
 export class Interrupted extends OperationError {
   constructor() {
-    super('ended by a signal before there was an answer');
+    super('interrupted before there was a result');
   }
 }

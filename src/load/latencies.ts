@@ -1,4 +1,4 @@
-/** Histograms of times (HDR): exact to a thousandth, and they can be added up, which percentiles can't. */
+/** Latency histograms (HDR) with three significant digits. Unlike percentiles, they can be merged. */
 import {
   build,
   decodeFromCompressedBase64,
@@ -6,7 +6,7 @@ import {
   type Histogram,
 } from 'hdr-histogram-js';
 
-/** µs; whatever took longer counts as this. */
+/** Longer latencies are clamped to this, in µs. */
 const LONGEST = 60_000_000;
 
 export function newHistogram(): Histogram {
@@ -25,14 +25,14 @@ export function encoded(histogram: Histogram): string {
   return encodeIntoCompressedBase64(histogram);
 }
 
-/** All of them in one. */
+/** Merges encoded histograms into one. */
 export function merged(texts: readonly string[]): Histogram {
   const all = newHistogram();
   for (const text of texts) all.add(decodeFromCompressedBase64(text));
   return all;
 }
 
-/** ms below which this percentage of the values lie; 0 without values. */
+/** Returns a percentile in ms, or 0 for an empty histogram. */
 export function percentile(histogram: Histogram, percent: number): number {
   return histogram.totalCount === 0 ? 0 : histogram.getValueAtPercentile(percent) / 1000;
 }

@@ -1,36 +1,36 @@
-/** The load as the verb has it: its processes, each with a part of the users, and what they have seen together. */
+/** Controls the load generator processes, each of which runs a share of the users, and merges their results. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { OperationError } from '../base/errors.ts';
-import { machineTime, type Asked } from './asked.ts';
+import { machineTime, type RequestRecord } from './request-record.ts';
 import { encoded, merged, percentile } from './latencies.ts';
-import type { Command, LoadPart, Reply, StagePart, StagePlan } from './messages.ts';
+import type { LoadCommand, LoadPart, LoadReply, StagePart, StagePlan } from './messages.ts';
 
-/** What became of a stage. Times are ms. */
+/** The result of a stage. Times are in ms. */
 export interface StageResult {
   readonly users: number;
-  /** Requests a second that were due, and right answers a second. */
+  /** Scheduled requests per second, and correct responses per second. */
   readonly offered: number;
   readonly served: number;
-  /** Percent of all requests. */
+  /** The percentage of requests that failed. */
   readonly errors: number;
   readonly failures: Readonly<Record<string, number>>;
-  /** At the wanted share of the answers. */
+  /** The latency at the target's percentile. */
   readonly latency: number;
   readonly median: number;
   readonly isCutShort: boolean;
   readonly load: LoadHealth;
-  /** In µs, as a compressed HDR histogram. */
+  /** The latencies in µs, as a compressed HDR histogram. */
   readonly histogram: string;
 }
 
-/** How the load itself was. */
+/** The health of the load generator itself. */
 export interface LoadHealth {
   readonly processes: number;
-  /** Processors that it used in all, and the largest share of one that one process did. */
+  /** The CPUs that it used in total, and the most that one process used. */
   readonly cpu: number;
   readonly busiest: number;
-  /** How late 99 of 100 requests were sent at most. */
+  /** The p99 of how late requests were sent. */
   readonly delay: number;
 }
 
@@ -44,7 +44,7 @@ export class Load {
     this.#share = share;
   }
 
-  /** @param program is run with `args` for each process, and calls `serveLoad` */
+  /** @param program is forked with `args` for each process, and must call `serveLoad` */
   static start(
     { program, args }: { readonly program: string; readonly args: readonly string[] },
     about: Omit<LoadPart, 'part'>,
@@ -52,22 +52,25 @@ export class Load {
     const processes = Array.from({ length: about.parts }, (_, part) => {
       const child = fork(program, args, {
         stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-        // In a session of its own: a Ctrl-C is for the verb, which then ends the load in order.
+        // A session of its own keeps Ctrl-C from reaching it, so that the parent can stop the load in order.
         detached: true,
         serialization: 'advanced',
       });
-      child.send({ do: 'know', ...about, part } satisfies Command);
+      child.send({ do: 'know', ...about, part } satisfies LoadCommand);
       return child;
     });
     return new Load(processes, about.scenario.target.share);
   }
 
-  /** Whether users were started since they last ended. */
+  /** Whether users have been started and not logged out since. */
   get hasUsers(): boolean {
     return this.#hasUsers;
   }
 
-  /** Users up to this number start who have not. @returns what went wrong */
+  /**
+   * Starts the virtual users up to this number.
+   * @returns the problems
+   */
   async startUsers(users: number): Promise<readonly string[]> {
     this.#hasUsers = true;
     return problemsIn(await this.#all({ do: 'start', users }));
@@ -84,8 +87,11 @@ export class Load {
     return together(parts, plan, this.#share);
   }
 
-  /** The first users do what they do until it is `enough`. @returns each request, in the order of the answers */
-  async goOn(users: number): Promise<readonly Asked[]> {
+  /**
+   * Runs the first `users` users until `enough` is called.
+   * @returns every request, in the order of the responses
+   */
+  async goOn(users: number): Promise<readonly RequestRecord[]> {
     const replies = await this.#all({ do: 'go-on', users });
     const requests = replies.flatMap((reply) => (reply.said === 'history' ? reply.requests : []));
     return requests.toSorted((a, b) => a.answered - b.answered);
@@ -95,21 +101,21 @@ export class Load {
     this.#tell({ do: 'enough' });
   }
 
-  /** ms by the clock of the requests. */
+  /** Returns the time on the clock of the requests, in ms. */
   now(): Promise<number> {
     return Promise.resolve(machineTime());
   }
 
-  /** What is being done ends early. */
+  /** Ends the current stage or run early. */
   stop(): void {
     this.#tell({ do: 'stop' });
   }
 
-  #tell(command: Command): void {
+  #tell(command: LoadCommand): void {
     for (const child of this.#processes) if (child.connected) child.send(command);
   }
 
-  /** Ends its processes, whatever they do. */
+  /** Kills the processes, whatever they are doing. */
   async close(): Promise<void> {
     await Promise.all(
       this.#processes.map(async (child) => {
@@ -121,14 +127,14 @@ export class Load {
     );
   }
 
-  #all(command: Command): Promise<Reply[]> {
+  #all(command: LoadCommand): Promise<LoadReply[]> {
     return Promise.all(this.#processes.map((child) => ask(child, command)));
   }
 }
 
-async function ask(child: ChildProcess, command: Command): Promise<Reply> {
-  const { promise, resolve, reject } = Promise.withResolvers<Reply>();
-  const lost = (): void => reject(new OperationError('a process that makes the load has ended'));
+async function ask(child: ChildProcess, command: LoadCommand): Promise<LoadReply> {
+  const { promise, resolve, reject } = Promise.withResolvers<LoadReply>();
+  const lost = (): void => reject(new OperationError('a load generator process has exited'));
   child.once('message', resolve).once('exit', lost);
   try {
     if (!child.connected) lost();
@@ -141,7 +147,7 @@ async function ask(child: ChildProcess, command: Command): Promise<Reply> {
   }
 }
 
-function problemsIn(replies: readonly Reply[]): string[] {
+function problemsIn(replies: readonly LoadReply[]): string[] {
   return [...new Set(replies.flatMap((reply) => (reply.said === 'done' ? reply.problems : [])))];
 }
 
@@ -169,7 +175,7 @@ function together(parts: readonly StagePart[], { users }: StagePlan, share: numb
   };
 }
 
-/** Failures of all parts by what they were, the most frequent first. */
+/** Adds up the failures of all processes by kind, most frequent first. */
 function counted(parts: readonly StagePart[]): Record<string, number> {
   const counts = new Map<string, number>();
   for (const [what, count] of parts.flatMap(({ failures }) => Object.entries(failures)))

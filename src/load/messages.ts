@@ -1,62 +1,64 @@
-/** What the verb and the processes that make the load say to each other. */
-import type { Asked } from './asked.ts';
+/** The messages between a command and its load generator processes. */
+import type { RequestRecord } from './request-record.ts';
 import type { Scenario } from './scenario/scenario.ts';
 
-/** What one process has to know. */
+/** The settings of one process. */
 export interface LoadPart {
   readonly scenario: Scenario;
-  /** Of the application, as its users have it. */
+  /** The URL that real users use. */
   readonly url: string;
-  /** Which part of the users it is, from 0, of how many. */
+  /** This process's index, from 0, and the number of processes. */
   readonly part: number;
   readonly parts: number;
   readonly seed: number;
 }
 
-export type Command =
+export type LoadCommand =
   | ({ readonly do: 'know' } & LoadPart)
-  /** Users from 1 to this one start, unless they have. */
+  /** Starts the users from 1 to this number, unless they have started. */
   | { readonly do: 'start'; readonly users: number }
   | ({ readonly do: 'stage' } & StagePlan)
-  /** The first users do what they do, one after the other, until it is enough; each request is remembered. */
+  /** Runs the first users in turn until `enough`, and records each request. */
   | { readonly do: 'go-on'; readonly users: number }
   | { readonly do: 'enough' }
-  /** Everybody who has started ends. */
+  /** Logs out every user who has started. */
   | { readonly do: 'end' }
-  /** What is being done ends early, and is answered then. */
+  /** Ends the current command early, which then sends its reply. */
   | { readonly do: 'stop' };
 
-/** Load that stays the same for some time. */
+/** A period of constant load. */
 export interface StagePlan {
   readonly users: number;
-  /** How long it goes on before anything counts, and how long it counts; ms. */
+  /** How long the load settles before it is measured, and how long it is measured, in ms. */
   readonly settle: number;
   readonly measure: number;
 }
 
-export type Reply =
+export type LoadReply =
   | { readonly said: 'done'; readonly problems: readonly string[] }
   | ({ readonly said: 'stage' } & StagePart)
-  | { readonly said: 'history'; readonly requests: readonly Asked[] }
+  | { readonly said: 'history'; readonly requests: readonly RequestRecord[] }
   | { readonly said: 'failed'; readonly message: string };
 
-/** What one process has seen of a stage. */
+/** One process's measurements of a stage. */
 export interface StagePart {
-  /** For how long requests were counted; ms. */
+  /** How long requests were counted, in ms. */
   readonly counted: number;
-  /** Requests that were due while it counted, those of them that had the right answer, and those given up. */
+  /** The requests that were scheduled in that time, those with a correct response, and those that were abandoned. */
   readonly due: number;
   readonly right: number;
   readonly late: number;
-  /** Wrong answers and broken connections, by what they were. */
+  /** The wrong responses and broken connections, by kind. */
   readonly failures: Readonly<Record<string, number>>;
-  /** Latencies of right answers, and of those that were given up, from the time at which each request was due, in µs: a compressed HDR histogram. */
+  /**
+   * The latencies of correct and of abandoned requests, in µs from their scheduled time, as a compressed HDR histogram.
+   */
   readonly latencies: string;
-  /** How late requests were sent, in µs: the same. */
+  /** How late requests were sent, in the same format. */
   readonly delays: string;
-  /** Share of one processor that this process used, and of the time that its event loop was at work. */
+  /** This process's CPU usage and its event loop utilisation, from 0 to 1. */
   readonly cpu: number;
   readonly loop: number;
-  /** Answers stayed away for so long that the load was ended early. */
+  /** The backlog of requests grew so large that the stage was ended early. */
   readonly isCutShort: boolean;
 }

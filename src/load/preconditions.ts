@@ -26,7 +26,7 @@ export function requireForTests({ name, testing }: App, yes: boolean | undefined
   if (testing || yes === true) return;
   throw new UserError(
     `${name} isn't marked as an installation to test, and ${what}. ` +
-      'If nobody needs it now, write `testing: true` into its file, or add --yes.',
+      'If it is not in use, write `testing: true` into its file, or add --yes.',
   );
 }
 

@@ -1,4 +1,4 @@
-/** The users of a scenario in the database: put there before the load, and taken away after it. */
+/** Inserts a scenario's users into the database before the load, and removes them afterwards. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import { abortable } from '../base/abortable.ts';
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
@@ -7,38 +7,38 @@ import { connectionOptions } from '../database/connection-url.ts';
 import { leaveDatabase } from '../database/leave-database.ts';
 import type { Users } from './scenario/scenario.ts';
 
-/** How long the database may be away; ms. */
+/** How long the database may be unavailable, and the pause between attempts, in ms. */
 const CONNECT_TIMEOUT = 30_000;
 const CONNECT_PAUSE = 500;
-/** How often rows are removed until that works, and the pause between; ms. */
+/** How often the removal is tried, and the pause between attempts in ms. */
 const REMOVE_TRIES = 5;
 const REMOVE_PAUSE = 1_000;
-/** How long the database is still waited for when somebody is in a hurry; ms. */
+/** How long the database is still waited for after a second Ctrl-C, in ms. */
 const IN_A_HURRY = 5_000;
-/** So much of a statement says which one it is. */
+/** This many characters of a statement are quoted in an error. */
 const SHOWN = 200;
 
 const LEFT = 'users of the scenario may be left in it; the next run removes them';
 
-export interface DataPlace {
-  /** Of an account that may change rows. */
+export interface UserDataTarget {
+  /** The URL of an account that may change rows. */
   readonly url: string | undefined;
   readonly hurried: AbortSignal;
 }
 
 interface Database {
   readonly url: string;
-  /** Nobody waits for it any longer. */
+  /** Aborted when the database is no longer waited for. */
   readonly givenUp: AbortSignal;
 }
 
 /**
- * Does `work` with the users of the scenario in the database. What an earlier run has left of them is removed first.
+ * Runs `work` with the scenario's users in the database. Leftovers of an earlier run are removed first.
  * @throws UserError for a statement that the server refuses
  */
 export async function withData<Result>(
   users: Users,
-  { url, hurried }: DataPlace,
+  { url, hurried }: UserDataTarget,
   work: () => Promise<Result>,
 ): Promise<Result> {
   if (users.add.length === 0 && users.remove.length === 0) return work();
@@ -63,7 +63,7 @@ function soonAfter(hurried: AbortSignal): AbortSignal {
   return late.signal;
 }
 
-/** The application may still be busy with what the users have sent last, and add rows meanwhile. */
+/** The removal is retried, because the application may still be adding rows for the users' last requests. */
 async function removed({ remove, count }: Users, database: Database): Promise<void> {
   for (let attempt = 1; ; attempt += 1)
     try {
@@ -93,7 +93,7 @@ function refusalOf(statement: string): (cause: unknown) => never {
   };
 }
 
-/** After the load the server may still be busy, or another one just be taking over. */
+/** Connects with retries, because the server may still be overloaded or in a failover. */
 async function connected({ url, givenUp }: Database): Promise<Connection> {
   const giveUp = performance.now() + CONNECT_TIMEOUT;
   for (;;)
@@ -103,7 +103,7 @@ async function connected({ url, givenUp }: Database): Promise<Connection> {
     } catch (cause) {
       givenUp.throwIfAborted();
       if (performance.now() > giveUp)
-        throw new OperationError(`the database does not answer, so ${LEFT}`, { cause });
+        throw new OperationError(`the database does not respond, so ${LEFT}`, { cause });
       await sleep(CONNECT_PAUSE);
     }
 }

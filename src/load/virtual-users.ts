@@ -63,7 +63,7 @@ async function ended(load: Load, setup: VirtualUsersSetup): Promise<void> {
 
 async function leave(load: Load, setup: VirtualUsersSetup): Promise<void> {
   if (!load.hasUsers || setup.scenario.end.length === 0) return;
-  setup.notify(`users leave; Ctrl-C ${setup.interrupted.aborted ? 'again' : 'twice'} to hurry`);
+  setup.notify(`logging the users out; Ctrl-C ${setup.interrupted.aborted ? 'again' : 'twice'} to hurry`);
   const problems = await load.endUsers();
   if (problems.length > 0) setup.notify(`not all users could leave: ${problems.join('; ')}`);
 }

@@ -211,11 +211,11 @@ describe('the controller', () => {
     assert.equal(left['HorizontalPodAutoscaler/community-community'], undefined);
   });
 
-  soak('says why a spec can not be used, and what was in force goes on', async () => {
+  soak('says why a spec can not be used, and the active version keeps running', async () => {
     await app.apply(({ database }) => Object.assign(database, { existingSecret: 'nowhere' }));
     const words = await app.told('Stalled', 'InvalidSpec', REACTION);
     assert.match(words, /database\.existingSecret: the Secret "nowhere" does not exist/);
-    assert.match(words, /or change the spec; what was in force goes on/);
+    assert.match(words, /or change the spec; the active version keeps running/);
     await remove('PodDisruptionBudget', '-login');
     await untilAsAtFirst();
     assert.equal((await fetch(await app.url())).status, 200);
@@ -262,7 +262,7 @@ describe('the controller', () => {
         wokeUp = Date.now();
         frost[Symbol.dispose]();
       }
-      const knows = (): Promise<boolean> => Promise.resolve(log.text.includes('does not lead any more'));
+      const knows = (): Promise<boolean> => Promise.resolve(log.text.includes('is no longer the leader'));
       await app.until('the one that woke up knows that it does not lead', REACTION, knows);
       await app.ready();
       assert.equal(await leader(holdfast), next);

@@ -127,7 +127,7 @@ describe('a release under load', () => {
       const took = Date.now() - begun;
       t.diagnostic(`taken back after ${took} ms: ${message}`);
       assert.match(message, /login/);
-      assert.match(message, /What was ready before is in force again/);
+      assert.match(message, /The last known good version is active again/);
       assert.ok(took > START, `was given its time, ${took} ms`);
       await app.until('what was tried is gone', 60_000, async () => (await app.pods()).every(isSettled));
       assert.deepEqual(history.fewest, { login: 2, community: 2 });

@@ -59,7 +59,7 @@ describe('what an App says', () => {
     await reserve('500Gi');
     await app.until('it is told that no node takes it', REACTION, async () => {
       const { status, message = '' } = (await app.condition('Ready')) ?? {};
-      return status === 'False' && /runs on as it was.*no node takes it/s.test(message);
+      return status === 'False' && /keeps running unchanged.*no node takes it/s.test(message);
     });
     await logInEverywhere();
     assert.equal((await server())?.metadata.uid, before?.metadata.uid);

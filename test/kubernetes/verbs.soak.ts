@@ -70,10 +70,7 @@ describe('the verbs on a cluster', () => {
   it('a verb says that there is nothing yet', async () => {
     const { code, stderr } = await run('status');
     assert.equal(code, 2);
-    assert.match(
-      stderr,
-      /there is no App "community" in the namespace "verbs"; bring it there: holdfast deploy/,
-    );
+    assert.match(stderr, /there is no App "community" in the namespace "verbs"; create it: holdfast deploy/);
     assert.equal((await run('diff')).code, 1);
   });
 
@@ -83,7 +80,7 @@ describe('the verbs on a cluster', () => {
     const [map, ...others] = await files();
     assert.equal(others.length, 0);
     assert.equal(map?.metadata.ownerReferences?.[0]?.uid, (await app()).metadata.uid);
-    assert.match(await must('diff'), /is what the file says/);
+    assert.match(await must('diff'), /matches the file/);
   });
 
   it('deploy again changes nothing', async () => {
@@ -166,7 +163,7 @@ describe('the verbs on a cluster', () => {
       assert.equal(code, 1);
       assert.match(stderr, /login:nope/);
       await until('it was rolled back', FOLLOW_MS, async () =>
-        (await run('status')).stdout.includes('is in force again'),
+        (await run('status')).stdout.includes('is active again'),
       );
       await must('scale', 'community=3');
       await must('rollback');

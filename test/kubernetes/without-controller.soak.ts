@@ -40,7 +40,7 @@ test('without a controller, status says so, and does not tell of pods that are g
   const { stdout } = await onCluster(folder, space.name, ['status', '--json']);
   const status = JSON.parse(stdout) as Status;
   assert.notEqual(status.state, 'ready');
-  assert.match(status.waiting.map(({ reason }) => reason).join(), /nobody looks after this application/);
+  assert.match(status.waiting.map(({ reason }) => reason).join(), /nothing reconciles this application/);
   const found = status.services.flatMap(({ instances }) => instances).find(({ id }) => id === gone.id);
   assert.notEqual(found?.state, 'ready');
 });

@@ -9,7 +9,7 @@ import { writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { test } from 'node:test';
 import { loadApp } from '../../src/app/load.ts';
-import { limitWords } from '../../src/capacity/limit/limit.ts';
+import { describeLimit } from '../../src/capacity/limit/limit.ts';
 import { nameLimit } from '../../src/capacity/limit/name-limit.ts';
 import { parseScenario } from '../../src/load/scenario/parse-scenario.ts';
 import { testedApplication, type TestedApplication } from '../../src/load/machine/tested-application.ts';
@@ -104,7 +104,7 @@ test('capacity', async (t) => {
     assert.equal(limit, 'slow-statement', stdout);
     assert.match(
       String(said['sentence']),
-      /^One MariaDB serves .* users.* with 99 % of answers within 150 ms; /,
+      /^One MariaDB serves .* users.* with 99 % of responses within 150 ms; /,
     );
     assert.doesNotMatch(stdout, /secret/, 'values of statements are nobody else’s business');
     assert.match(stderr, /users {2}\d+ requests\/s/);
@@ -123,7 +123,7 @@ test('capacity', async (t) => {
     interrupted.signal('SIGINT');
     const { code, stderr } = await interrupted.result;
     assert.equal(code, 1, stderr);
-    assert.match(stderr, /ended by a signal before there was an answer/);
+    assert.match(stderr, /interrupted before there was a result/);
     assert.deepEqual([await added(), loads()], [0, 0]);
     const killed = await begun();
     killed.signal('SIGKILL');
@@ -186,7 +186,7 @@ async function showsLimit(
     for (let left = MOST_STAGES; ; left -= 1) {
       const stage = await tryStage({ users, settle: 300, measure: 1_200 });
       const found = nameLimit([stage], scenario.target);
-      if (left === 1 || !limitWords(found).advice.startsWith('Measure again')) return stage;
+      if (left === 1 || !describeLimit(found).advice.startsWith('Measure again')) return stage;
     }
   });
   assert.equal(nameLimit([seen], scenario.target).kind, limit, JSON.stringify(seen));

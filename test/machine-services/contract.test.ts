@@ -45,7 +45,7 @@ test('a contract', async (t) => {
     assert.deepEqual([migrations.state, migrations.applied, migrations.pending], ['applied', 2, 1]);
     assert.deepEqual(
       [migrations.contract?.state, migrations.contract?.reason],
-      ['pending', 'waits for instances of an older version to end: shop-1'],
+      ['pending', 'waits for instances of an older version to stop: shop-1'],
     );
     assert.deepEqual(await columnsOf(app), ['id', 'name', 'title']);
     await app.write('go', '');

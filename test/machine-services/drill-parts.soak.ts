@@ -10,9 +10,9 @@ import { connectionOptions } from '../../src/database/connection-url.ts';
 import { drillsOn } from '../../src/drill/drills.ts';
 import { killMigrator } from '../../src/drill/killed-migrator.ts';
 import { NumberedWrites } from '../../src/drill/numbered-writes.ts';
-import { withoutRoom } from '../../src/drill/passing-faults.ts';
-import { runDrill } from '../../src/drill/run-drill.ts';
-import type { Asked } from '../../src/load/asked.ts';
+import { fullDisk } from '../../src/drill/faults/temporary-faults.ts';
+import { runDrill } from '../../src/drill/timeline.ts';
+import type { RequestRecord } from '../../src/load/request-record.ts';
 import { Interrupted } from '../../src/load/interrupted.ts';
 import { eventually } from '../support/haproxy.ts';
 import { startMariadb, testAccounts } from '../support/mariadb.ts';
@@ -68,7 +68,7 @@ describe('parts of drills', { concurrency: true }, () => {
     user.abort();
     await assert.rejects(lost, Interrupted);
     await assert.rejects(patient.end(user.signal));
-    await assert.rejects(hasty.lost(), /the database does not answer the drill/);
+    await assert.rejects(hasty.lost(), /the database does not respond to the drill/);
   });
 
   it('a full disk concerns one group of processes, and ends by itself', async (t) => {
@@ -76,7 +76,7 @@ describe('parts of drills', { concurrency: true }, () => {
     t.after(() => victim.kill());
     const group = victim.pid ?? assert.fail();
     const before = largestFile(group);
-    const [shell, ...args] = withoutRoom({ group });
+    const [shell, ...args] = fullDisk({ group });
     const over = once(spawn(shell, args, { stdio: 'ignore' }), 'exit');
     await eventually('it may write nothing', () => largestFile(group) === '0');
     assert.equal(largestFile(process.pid), before);
@@ -85,7 +85,7 @@ describe('parts of drills', { concurrency: true }, () => {
   });
 });
 
-const order: Asked = {
+const order: RequestRecord = {
   user: 1,
   step: 'POST /order',
   due: 0,

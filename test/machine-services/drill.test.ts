@@ -28,7 +28,7 @@ test('a drill kills an instance under load, says what came of it, and is refused
   assert.equal(replaced.length, 1);
 
   const { stdout: listed } = await app.must('drill', '--list');
-  assert.match(listed, /^kill-instance\n {2}kills an instance.*\n {2}users may notice: requests/m);
+  assert.match(listed, /^kill-instance\n {2}kills the instance.*\n {2}users may notice: its requests/m);
   assert.doesNotMatch(listed, /drain-node|bad-release/, 'those are for a cluster');
 
   const refused = async (args: readonly string[], words: RegExp): Promise<void> => {

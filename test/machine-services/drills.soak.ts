@@ -84,7 +84,7 @@ for (const topology of ['replication', 'galera'])
     for (const name of ['kill-primary', 'freeze-primary', 'fill-disk', 'kill-servers', 'kill-migrator']) {
       const { code, drills, output } = await drill(app, name);
       assert.equal(code, 0, output);
-      if (name.endsWith('primary')) assert.match(String(drills[0]?.moved), /takes the writes, after/);
+      if (name.endsWith('primary')) assert.match(String(drills[0]?.moved), /is the primary, in place of/);
     }
   });
 
@@ -96,7 +96,7 @@ for (const topology of ['replication', 'galera'])
     for (let turn = 0; turn < 2; turn += 1) {
       const { code, drills, output } = await drill(app, 'lose-disk');
       assert.equal(code, 0, output);
-      assert.match(String(drills[0]?.moved), /takes the writes, after (\S+),\1 has re-cloned/);
+      assert.match(String(drills[0]?.moved), /is the primary, in place of (\S+),\1 has re-cloned/);
       await app.must('database', 'status');
     }
     const files = readdirSync(join(app.path, '.holdfast'), { recursive: true, encoding: 'utf8' });

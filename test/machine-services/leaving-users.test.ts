@@ -37,7 +37,7 @@ test('scale says how many users had to leave, and explain until when they may st
   );
   const { code, stderr } = await scaling.result;
   assert.equal(code, 0);
-  assert.match(stderr, new RegExp(`${id}: its drain time was over, ${away.length} users? had to leave`));
+  assert.match(stderr, new RegExp(`${id}: its drain timed out, and ${away.length} users? had to leave`));
 });
 
 test('a scaling that another one overtakes says so and fails', async () => {

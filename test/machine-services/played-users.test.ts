@@ -21,7 +21,7 @@ async function placeWith(t: TestContext, answer: RequestListener) {
     tested: { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
     interrupted: first.signal,
     hurried: second.signal,
-    notify: (text: string) => told.push(`${text}\n`),
+    notify: (text: string) => told.push(text),
   };
   return { place, asked, told, ctrlC: () => (first.signal.aborted ? second : first).abort() };
 }
@@ -32,8 +32,8 @@ test('it is told how a recording was understood, that users leave, and what went
   );
   await withUsers({ ...place, scenario: { ...scenario, note: '1 repeated' } }, (load) => load.startUsers(2));
   assert.deepEqual(told, [
-    '1 repeated\n',
-    'users leave; Ctrl-C twice to hurry\n',
+    '1 repeated',
+    'logging the users out; Ctrl-C twice to hurry',
     'not all users could leave: GET /out: 500\n',
   ]);
 });
@@ -56,7 +56,7 @@ test('a second Ctrl-C ends the wait for an application that hangs', async (t) =>
     await load.startUsers(1);
     ctrlC();
   });
-  assert.deepEqual(told, ['users leave; Ctrl-C again to hurry\n']);
+  assert.deepEqual(told, ['logging the users out; Ctrl-C again to hurry']);
 });
 
 test('after a Ctrl-C that came before the load was there, nobody starts', async (t) => {

@@ -99,7 +99,7 @@ test('the verbs on a running application', async (t) => {
     await refused(['scale', 'nobody=2'], /there is no service "nobody"; there are login, shop/);
     await refused(['scale', 'login'], /"login" is not of the form SERVICE=NUMBER, such as login=3/);
     await refused(['scale', 'login=-1'], /"login=-1" is not of the form/);
-    await refused(['scale', 'login=2', 'login=3'], /login is there twice/);
+    await refused(['scale', 'login=2', 'login=3'], /login is named twice/);
     await refused(['scale'], /missing required argument/);
   });
 
@@ -188,7 +188,7 @@ test('init writes a file for the folder it stands in that up understands', async
   assert.match(written, /^name: shop$/m);
   const again = await app.run(['init', '--app', folder]);
   assert.equal(again.code, 2);
-  assert.match(again.stderr, /is there already; it was left as it is/);
+  assert.match(again.stderr, /already exists; it was left unchanged/);
   assert.deepEqual(app.processes(), []);
   const schema = JSON.parse((await app.must('schema')).stdout) as { required: string[] };
   assert.ok(schema.required.includes('services'));

@@ -38,7 +38,7 @@ test('without its controller, status names what runs, verbs that need it say so,
   ]) {
     const { code, stderr } = await app.run(verb);
     assert.equal(code, 2, verb.join(' '));
-    assert.match(stderr, /its controller does not run, but what it started does: .*counter-1/);
+    assert.match(stderr, /its controller is not running, but its processes are: .*counter-1/);
   }
   await app.must('down');
   await app.requireEnded();
@@ -54,7 +54,7 @@ test('up of an application that runs says so at once when the controller dies, i
   await app.killController();
   const { code, stderr } = await up.result;
   assert.equal(code, 1);
-  assert.match(stderr, /the controller has ended.*holdfast up.*holdfast down/);
+  assert.match(stderr, /the controller has exited.*holdfast up.*holdfast down/);
 });
 
 test('down and status of an application that does not run say so and harm nothing', async () => {

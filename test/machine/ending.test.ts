@@ -101,6 +101,6 @@ test('SIGTERM to a controller without a terminal ends everything', async () => {
 
 async function inForeground(app: AppFolder): Promise<Running> {
   const up = app.start(['up']);
-  await eventually('everything is up', () => up.output().includes('Ctrl-C ends everything'));
+  await eventually('everything is up', () => up.output().includes('Ctrl-C stops everything'));
   return up;
 }

@@ -8,7 +8,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { MARK } from '../../src/base/process-identity.ts';
+import { TAG_VARIABLE } from '../../src/base/process-identity.ts';
 import { controlClient } from '../../src/client/machine/control-client.ts';
 import { controlSocket, stateFolder, type StateFolder } from '../../src/platform/machine/state-folder.ts';
 import type { Status } from '../../src/platform/status.ts';
@@ -258,7 +258,9 @@ function inspect(pid: number): (FoundProcess & { cwd: string }) | undefined {
     const cwd = readlinkSync(`/proc/${pid}/cwd`);
     const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').slice(0, -1);
     const environment = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
-    const mark = environment.find((entry) => entry.startsWith(`${MARK}=`))?.slice(MARK.length + 1);
+    const mark = environment
+      .find((entry) => entry.startsWith(`${TAG_VARIABLE}=`))
+      ?.slice(TAG_VARIABLE.length + 1);
     // A zombie has no command.
     if (command.length === 0) return undefined;
     return { pid, cwd, command, ...(mark === undefined ? {} : { mark, id: mark.split('/')[1] ?? '' }) };

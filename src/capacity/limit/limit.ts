@@ -1,7 +1,7 @@
-/** What keeps the application from serving more users: which limits there are, and how each is told. Pure. */
+/** The bottlenecks that `capacity` can identify, each with its name and advice. Pure. */
 import { MOST_USERS } from '../../load/scenario/scenario.ts';
 
-/** The word of each is what programs read; it stays the same. */
+/** `kind` appears in `--json` and must not change. */
 export type Limit =
   | { readonly kind: 'load' }
   | { readonly kind: 'max-connections'; readonly most: number }
@@ -16,30 +16,30 @@ export type Limit =
       readonly processors: number;
       readonly most: string;
       readonly others: number;
-      /** Of a cluster. */
+      /** The node, on a cluster. */
       readonly node?: string;
     }
   | { readonly kind: 'errors'; readonly failure: string }
   | { readonly kind: 'unknown'; readonly sawProcessors: boolean; readonly sawDatabase: boolean }
-  /** Every user of the scenario was served. */
+  /** Every user of the scenario was served, so no bottleneck was reached. */
   | { readonly kind: 'users'; readonly count: number };
 
-export interface LimitWords {
+export interface LimitDescription {
   /** Completes "... is the limit". */
   readonly name: string;
   /** What to change first. */
   readonly advice: string;
 }
 
-/** So many times as many users are worth a try when all were served. */
+/** When all users were served, this multiple of them is suggested for the next run. */
 const MORE = 4;
 
-export function limitWords(limit: Limit): LimitWords {
+export function describeLimit(limit: Limit): LimitDescription {
   switch (limit.kind) {
     case 'load':
       return {
-        name: 'the program that makes the load',
-        advice: 'The application can serve more. Measure on a machine with more processors.',
+        name: 'the load generator',
+        advice: 'The application can serve more. Measure on a machine with more CPUs.',
       };
     case 'max-connections':
       return {
@@ -49,78 +49,81 @@ export function limitWords(limit: Limit): LimitWords {
     case 'redo-log':
       return {
         name: "the redo log's fsync",
-        advice: `${Math.round(limit.waiting)} connections wait for commits to be on the disk. Put several writes into one transaction, or the database on a disk with a faster fsync.`,
+        advice: `${Math.round(limit.waiting)} connections are waiting for commits to reach the disk. Batch several writes into one transaction, or use a disk with a faster fsync.`,
       };
     case 'standby':
       return {
         name: "the standby's acknowledgement",
         advice:
-          'Commits wait until the standby has them. Look at its disk and the network between the servers.',
+          'Commits wait until the standby has them. Check its disk and the network between the servers.',
       };
     case 'row-locks':
       return {
         name: 'waiting for locked rows',
         advice:
-          'Transactions wait for rows that others have locked. Make them shorter, or let them change fewer common rows.',
+          'Transactions wait for rows that others have locked. Make them shorter, or have them change fewer shared rows.',
       };
     case 'slow-statement':
       return {
         name: `a slow statement (${Math.round(limit.time)} ms)`,
-        advice: `Look at its plan with EXPLAIN; mostly an index is missing: ${limit.statement}`,
+        advice: `Check its plan with EXPLAIN; usually an index is missing: ${limit.statement}`,
       };
     case 'connections':
       return {
         name: `the number of connections to the database (${limit.connections})`,
-        advice: 'All of them are at work, and requests wait for one. Let the services open more of them.',
+        advice: 'All of them are busy, and requests wait for one. Let the services open more of them.',
       };
     case 'one-processor':
       return {
-        name: `the one processor that an instance of ${limit.service} can use`,
-        advice: `${limit.service} does its work on one processor at a time. Give it more instances, such as: holdfast scale ${limit.service}=4`,
+        name: `the one CPU that an instance of ${limit.service} can use`,
+        advice: `${limit.service} is single-threaded. Give it more instances, such as: holdfast scale ${limit.service}=4`,
       };
     case 'processors':
-      return processorWords(limit);
+      return describeCpuLimit(limit);
     case 'errors':
       return { name: 'the number of requests that fail', advice: `Most failures are: ${limit.failure}` };
     case 'unknown':
-      return unknownWords(limit);
+      return describeUnknown(limit);
     case 'users':
       return {
         name: 'the number of users in the scenario',
-        advice: `All of them were served. Look for the limit with more: holdfast capacity --users ${Math.min(MOST_USERS, MORE * limit.count)}`,
+        advice: `All of them were served. Search for the limit with more: holdfast capacity --users ${Math.min(MOST_USERS, MORE * limit.count)}`,
       };
   }
 }
 
-function unknownWords({ sawProcessors, sawDatabase }: Extract<Limit, { kind: 'unknown' }>): LimitWords {
+function describeUnknown({
+  sawProcessors,
+  sawDatabase,
+}: Extract<Limit, { kind: 'unknown' }>): LimitDescription {
   const seen = [
-    sawProcessors ? ['the processors'] : [],
+    sawProcessors ? ['the CPUs'] : [],
     sawDatabase ? ['the database'] : [],
-    'the load',
+    'the load generator',
   ].flat();
   return {
     name: 'something that was not measured',
-    advice: `What was measured had reserves: ${seen.join(', ')}. The services may wait for something else, such as another server or a timer.`,
+    advice: `Everything that was measured had headroom: ${seen.join(', ')}. The services may wait for something else, such as another server or a timer.`,
   };
 }
 
-/** Others that use less than this share are no reason to measure again. */
+/** Other programs that use less than this share of the CPUs are no reason to measure again. */
 const MANY = 0.15;
 
-function processorWords({
+function describeCpuLimit({
   processors,
   most,
   others,
   node,
-}: Extract<Limit, { kind: 'processors' }>): LimitWords {
+}: Extract<Limit, { kind: 'processors' }>): LimitDescription {
   const place = node === undefined ? 'this machine' : `the node ${node}`;
-  const count = processors === 1 ? '1 processor' : `${processors} processors`;
+  const count = processors === 1 ? '1 CPU' : `${processors} CPUs`;
   const isShared = others >= MANY * processors;
   const share = isShared ? `, of which other programs used ${others.toFixed(1)}` : '';
   return {
-    name: `the processor time of ${place} (${count}${share})`,
+    name: `the CPU time of ${place} (${count}${share})`,
     advice: isShared
       ? `Measure again when other programs leave ${place} alone.`
-      : `${node === undefined ? 'Use a machine' : 'Add nodes, or use some'} with more processors. The largest share goes to ${most}.`,
+      : `${node === undefined ? 'Use a machine' : 'Add nodes, or use some'} with more CPUs. The largest share goes to ${most}.`,
   };
 }

@@ -1,21 +1,18 @@
-/** What was used between two looks at the machine. Pure. */
-import type { MachineCounters, PartCounters } from '../../base/process-usage.ts';
+/** Computes resource usage from two samples of the machine's counters. Pure. */
+import type { MachineCounters, GroupCounters } from '../../base/process-usage.ts';
 
 export interface PartUse {
   readonly name: string;
-  /** Of an instance. */
+  /** The service, if this is an instance. */
   readonly service?: string;
-  /** Processors that it used on average, and that it would have used if it had never had to wait for one. */
+  /** The CPUs that it used on average, and those that it would have used if it had never had to wait for one. */
   readonly cpu: number;
   readonly wanted: number;
-  /**
-   * Of its busiest thread: the share of the time in which it ran, and in which it could have run but had to wait for a
-   * processor.
-   */
+  /** The shares of the time in which its busiest thread ran, and in which it was runnable but waiting for a CPU. */
   readonly busiest: ThreadShares;
-  /** Bytes. */
+  /** The resident memory in bytes. */
   readonly memory: number;
-  /** Bytes a second. */
+  /** The disk writes in bytes per second. */
   readonly written: number;
 }
 
@@ -25,10 +22,10 @@ export interface ThreadShares {
 }
 
 export interface MachineUse {
-  /** Of a cluster, where the parts are those that run there. */
+  /** On a cluster: the node. `parts` then lists only the pods on it. */
   readonly node?: string;
   readonly processors: number;
-  /** Processors that were at work on average, whoever had them. */
+  /** The CPUs that were busy on average, with any process. */
   readonly busy: number;
   readonly parts: readonly PartUse[];
 }
@@ -48,8 +45,8 @@ export function machineUse(before: MachineCounters, after: MachineCounters): Mac
         name: part.name,
         ...(part.service === undefined ? {} : { service: part.service }),
         cpu: Math.max(0, part.cpu - (earlier?.cpu ?? 0)) / seconds,
-        wanted: threads.reduce((sum, thread) => sum + wish(thread), 0),
-        busiest: threads.toSorted((a, b) => wish(b) - wish(a))[0] ?? { ran: 0, waited: 0 },
+        wanted: threads.reduce((sum, thread) => sum + demand(thread), 0),
+        busiest: threads.toSorted((a, b) => demand(b) - demand(a))[0] ?? { ran: 0, waited: 0 },
         memory: part.memory,
         written: Math.max(0, part.written - (earlier?.written ?? 0)) / seconds,
       };
@@ -57,13 +54,13 @@ export function machineUse(before: MachineCounters, after: MachineCounters): Mac
   };
 }
 
-function wish({ ran, waited }: ThreadShares): number {
+function demand({ ran, waited }: ThreadShares): number {
   return ran + waited;
 }
 
 function threadShares(
-  after: PartCounters,
-  before: PartCounters | undefined,
+  after: GroupCounters,
+  before: GroupCounters | undefined,
   elapsed: number,
 ): ThreadShares[] {
   return [...after.threads].map(([name, { ran, waited }]) => {

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import type { StageResult } from '../../load/load.ts';
 import type { DatabaseUse } from '../../database/activity/database-use.ts';
 import type { PartUse } from './machine-use.ts';
-import { limitWords } from './limit.ts';
-import { nameLimit, type Observed } from './name-limit.ts';
+import { describeLimit } from './limit.ts';
+import { nameLimit, type StageObservation } from './name-limit.ts';
 
 const stage: StageResult = {
   users: 1000,
@@ -53,7 +53,7 @@ interface Case {
   readonly stage?: Partial<StageResult>;
 }
 
-function observed({ parts, busy = 0.5, database: seen = {}, stage: became = {} }: Case): Observed {
+function observed({ parts, busy = 0.5, database: seen = {}, stage: became = {} }: Case): StageObservation {
   return {
     stage: { ...stage, ...became },
     machine: { processors: 2, busy, parts },
@@ -130,13 +130,13 @@ test('a stage that was disturbed does not change the name', () => {
 });
 
 test('what was not seen is not said to have reserves', () => {
-  assert.match(limitWords(nameLimit([{ stage }], target)).advice, /had reserves: the load\./);
+  assert.match(describeLimit(nameLimit([{ stage }], target)).advice, /had headroom: the load generator\./);
   const all = nameLimit([observed({ parts: quiet })], target);
-  assert.match(limitWords(all).advice, /had reserves: the processors, the database, the load\./);
+  assert.match(describeLimit(all).advice, /had headroom: the CPUs, the database, the load generator\./);
 });
 
 test('the instances of a service together may use more than the database', () => {
   const parts = [part('shop-1', 0.6, 0.3), part('shop-2', 0.6, 0.3), part('database', 0.7, 0.3)];
-  const { advice } = limitWords(nameLimit([observed({ parts, busy: 2 })], target));
+  const { advice } = describeLimit(nameLimit([observed({ parts, busy: 2 })], target));
   assert.match(advice, /largest share goes to shop\./);
 });

@@ -1,41 +1,41 @@
-/** Names what was used up when the target was missed, from what was measured at that time. Pure. */
+/** Identifies the bottleneck from the measurements of the stages that missed the target. Pure. */
 import { defined } from '../../base/defined.ts';
 import type { StageResult } from '../../load/load.ts';
 import type { DatabaseUse } from '../../database/activity/database-use.ts';
 import type { MachineUse, PartUse } from './machine-use.ts';
-import type { Target } from '../../load/scenario/scenario.ts';
+import type { ServiceLevel } from '../../load/scenario/scenario.ts';
 import type { Limit } from './limit.ts';
 
-/** One stage: what became of the load, and what was used meanwhile. */
-export interface Observed {
+/** The result of one stage, and the resource usage during it. */
+export interface StageObservation {
   readonly stage: StageResult;
-  /** Unknown on a cluster that does not tell it. */
+  /** Absent on a cluster without a metrics server. */
   readonly machine?: MachineUse;
   readonly database?: DatabaseUse;
 }
 
-interface Missed extends Observed {
-  readonly target: Target;
+interface Missed extends StageObservation {
+  readonly target: ServiceLevel;
 }
 
-/** Shares from which on something is used up. */
-const USED_UP = 0.85;
-const ALL_PROCESSORS = 0.92;
-/** Share of the connections at work, or of the requests under way, from which on something holds up the rest. */
+/** A resource counts as saturated from these utilisations on. */
+const SATURATED = 0.85;
+const CPUS_SATURATED = 0.92;
+/** A cause counts as dominant from this share of the active connections or open requests on. */
 const MOST = 0.5;
-/** A statement is slow that takes this part of the time that an answer may take, or this long on a processor; ms. */
+/** A statement is slow if it takes this share of the latency target or, when it is CPU-bound, this many ms. */
 const SLOW_SHARE = 0.25;
 const SLOW_COMPUTING = 5;
 
-/** The limit that most of the stages show. */
-export function nameLimit(missed: readonly Observed[], target: Target): Limit {
+/** Returns the bottleneck that most of the stages show. */
+export function nameLimit(missed: readonly StageObservation[], target: ServiceLevel): Limit {
   const found = missed.map((one) => limitOf({ ...one, target }));
   const byKind = Map.groupBy(found, ({ kind }) => kind);
   const [most] = [...byKind.values()].toSorted((a, b) => b.length - a.length);
   return most?.at(-1) ?? unknownBy({});
 }
 
-/** The first that applies: what causes others comes before what it causes. */
+/** The first rule that applies wins. Causes are checked before their effects. */
 function limitOf(observed: Missed): Limit {
   for (const rule of [ofLoad, ofDatabase, ofThread, ofMachine, ofAnswers]) {
     const limit = rule(observed);
@@ -44,12 +44,12 @@ function limitOf(observed: Missed): Limit {
   return unknownBy(observed);
 }
 
-function unknownBy({ machine, database }: Pick<Observed, 'machine' | 'database'>): Limit {
+function unknownBy({ machine, database }: Pick<StageObservation, 'machine' | 'database'>): Limit {
   return { kind: 'unknown', sawProcessors: machine !== undefined, sawDatabase: database !== undefined };
 }
 
-function ofLoad({ stage }: Observed): Limit | undefined {
-  return stage.load.busiest >= USED_UP ? { kind: 'load' } : undefined;
+function ofLoad({ stage }: StageObservation): Limit | undefined {
+  return stage.load.busiest >= SATURATED ? { kind: 'load' } : undefined;
 }
 
 function ofDatabase(observed: Missed): Limit | undefined {
@@ -59,17 +59,17 @@ function ofDatabase(observed: Missed): Limit | undefined {
   return holdsRequests(observed, database) ? whatHolds(observed, database) : undefined;
 }
 
-/** Whether requests are mostly in the database, or wait for a connection to it. */
-function holdsRequests({ stage }: Observed, { active, held, connections }: DatabaseUse): boolean {
+/** Whether most requests are in the database or waiting for a connection to it. */
+function holdsRequests({ stage }: StageObservation, { active, held, connections }: DatabaseUse): boolean {
   const underWay = (stage.served * stage.median) / 1000;
   const taken = active + held;
-  return taken >= 1 && (taken >= USED_UP * connections || taken >= MOST * underWay);
+  return taken >= 1 && (taken >= SATURATED * connections || taken >= MOST * underWay);
 }
 
 function whatHolds(observed: Missed, database: DatabaseUse): Limit | undefined {
   const { active, held, acknowledging, locked } = database;
   if (locked >= MOST * active && locked >= 1) return { kind: 'row-locks', waiting: locked };
-  // Where processors are short everything takes long; a statement is to blame only if it is what uses them.
+  // When CPU is short everything is slow, so a statement is blamed only if it is what uses the CPU.
   if (active >= held && isComputing(observed, database))
     return isDatabaseBusiest(observed) ? slowStatement(database, SLOW_COMPUTING) : undefined;
   if (acknowledging > MOST * active) return { kind: 'standby', waiting: acknowledging };
@@ -77,8 +77,8 @@ function whatHolds(observed: Missed, database: DatabaseUse): Limit | undefined {
   return ofCommits(database) ?? slow ?? ofConnections(database);
 }
 
-/** Whether connections that are at work need a processor, rather than wait for a disk, a lock or the time. */
-function isComputing({ machine }: Observed, { active }: DatabaseUse): boolean {
+/** Whether the active connections need CPU, rather than waiting for a disk, a lock or a timer. */
+function isComputing({ machine }: StageObservation, { active }: DatabaseUse): boolean {
   const servers = machine?.parts.filter(isDatabase) ?? [];
   return servers.reduce((sum, { wanted }) => sum + wanted, 0) >= MOST * active;
 }
@@ -93,12 +93,12 @@ function slowStatement({ active, busiest }: DatabaseUse, slow: number): Limit | 
 }
 
 function ofConnections({ active, held, connections }: DatabaseUse): Limit | undefined {
-  if (active + held < USED_UP * connections) return undefined;
+  if (active + held < SATURATED * connections) return undefined;
   return { kind: 'connections', connections: Math.round(connections) };
 }
 
-/** A thread of each instance of a service that always has work, while the rest leaves a processor to it. */
-function ofThread({ machine }: Observed): Limit | undefined {
+/** Detects a single-threaded service: one thread of every instance is saturated, although CPUs are free. */
+function ofThread({ machine }: StageObservation): Limit | undefined {
   if (machine === undefined) return undefined;
   const { parts, processors } = machine;
   const need = parts.reduce((sum, part) => sum + (isFull(part) ? Math.max(1, part.cpu) : part.cpu), 0);
@@ -109,7 +109,7 @@ function ofThread({ machine }: Observed): Limit | undefined {
   return { kind: 'one-processor', service: full.service };
 }
 
-function ofMachine({ machine, stage }: Observed): Limit | undefined {
+function ofMachine({ machine, stage }: StageObservation): Limit | undefined {
   if (machine === undefined || !isShort(machine)) return undefined;
   const own = machine.parts.reduce((sum, { cpu }) => sum + cpu, stage.load.cpu);
   return {
@@ -127,31 +127,31 @@ function ofAnswers({ stage, target }: Missed): Limit | undefined {
 }
 
 function isFull({ busiest }: PartUse): boolean {
-  return busiest.ran + busiest.waited >= USED_UP;
+  return busiest.ran + busiest.waited >= SATURATED;
 }
 
-/** It had a processor most of the time that it wanted one: more of them would not help. */
+/** Whether the saturated thread got a CPU most of the time, so that more CPUs would not help. */
 function runs(part: PartUse): boolean {
   return isFull(part) && part.busiest.ran > part.busiest.waited;
 }
 
-/** Whoever has the processors: the application would have used much more of them. */
+/** Whether the CPUs are saturated, by any process, while the application wants a large share of them. */
 function isShort({ busy, processors, parts }: MachineUse): boolean {
   const wanted = parts.reduce((sum, part) => sum + part.wanted, 0);
-  return busy >= ALL_PROCESSORS * processors && wanted >= MOST * processors;
+  return busy >= CPUS_SATURATED * processors && wanted >= MOST * processors;
 }
 
-function isDatabaseBusiest({ machine }: Observed): boolean {
+function isDatabaseBusiest({ machine }: StageObservation): boolean {
   const most = machine && mostUsing(machine);
   return most !== undefined && isDatabase(most);
 }
 
-/** `database-2` on a machine, `shop-database-1` on a cluster. */
+/** A server is called `database-2` on a machine and `shop-database-1` on a cluster. */
 function isDatabase({ name, service }: PartUse): boolean {
   return service === undefined && /(^|-)database(-\d+)?$/.test(name);
 }
 
-/** The instances of a service count together, and so do the servers of the database. */
+/** Returns the largest consumer of CPU. The instances of a service count together, and so do the database's servers. */
 function mostUsingInAll({ parts }: MachineUse): string | undefined {
   const groups = Map.groupBy(parts, (part) => part.service ?? (isDatabase(part) ? 'database' : part.name));
   const used = (some: readonly PartUse[]): number => some.reduce((sum, { cpu }) => sum + cpu, 0);

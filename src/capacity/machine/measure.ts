@@ -1,7 +1,7 @@
 /** Generates the load for `capacity` on this machine, and samples resource usage during each stage. */
 import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
-import { readMachine, type Part } from '../../base/process-usage.ts';
+import { readMachine, type ProcessGroup } from '../../base/process-usage.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { Target } from '../../client/app-client.ts';
 import { findAppFolder } from '../../client/machine/app-folder.ts';
@@ -13,7 +13,7 @@ import type { StagePlan } from '../../load/messages.ts';
 import type { LoadTestOptions } from '../../load/preconditions.ts';
 import { withUsers, type VirtualUsersSetup } from '../../load/virtual-users.ts';
 import { machineUse } from '../limit/machine-use.ts';
-import type { Observed } from '../limit/name-limit.ts';
+import type { StageObservation } from '../limit/name-limit.ts';
 import { CAPACITY_WARNING, type LoadControl, type Measure } from '../measure.ts';
 
 export async function withMeasurement(
@@ -50,8 +50,8 @@ export async function withLoad<Result>(
 async function observed(
   { load, watch }: { readonly load: Load; readonly watch: DatabaseWatch | undefined },
   plan: StagePlan,
-  parts: readonly Part[],
-): Promise<Observed> {
+  parts: readonly ProcessGroup[],
+): Promise<StageObservation> {
   const stage = load.stage(plan);
   // The timer is unreferenced so that a stage which ends early does not keep the process alive.
   const after = (ms: number): Promise<unknown> => Promise.race([stage, sleep(ms, undefined, { ref: false })]);

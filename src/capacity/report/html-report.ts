@@ -1,20 +1,20 @@
-/** The report as a page that needs nothing else. All text in it that is not ours is escaped. Pure. */
-import { limitWords } from '../limit/limit.ts';
-import type { Measured } from '../measure-capacity.ts';
+/** Renders the report as a self-contained HTML page. All text from outside Holdfast is escaped. Pure. */
+import { describeLimit } from '../limit/limit.ts';
+import type { Measurement } from '../measure-capacity.ts';
 import { kneePoints, type KneePoint } from './knee.ts';
 import { nearestMet, useLines, type ReportInput } from './text-report.ts';
-import { inPercent, grouped, sentence } from './words.ts';
+import { inPercent, grouped, resultSentence } from './sentence.ts';
 
-/** Of the drawing, in its own units. */
+/** The chart's dimensions and margins, in SVG units. */
 const [WIDTH, HEIGHT, LEFT, BOTTOM] = [720, 300, 60, 40];
-/** Latencies above so many times the target are drawn at the top. */
+/** Latencies above this multiple of the target are drawn at the top edge. */
 const TOP = 3;
 
 export function htmlReport(input: ReportInput): string {
   const { measured, scenario, subject } = input;
   const { target } = scenario;
   const near = nearestMet(measured);
-  const answer = sentence(measured, subject, target);
+  const answer = resultSentence(measured, subject, target);
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -29,34 +29,34 @@ export function htmlReport(input: ReportInput): string {
 </style>
 <h1>${escaped(answer)}</h1>
 ${curve(kneePoints(measured.tried), measured, target.within)}
-<p>First: ${escaped(limitWords(measured.limit).advice)}</p>
+<p>First: ${escaped(describeLimit(measured.limit).advice)}</p>
 ${near === undefined ? '' : `<h2>With ${grouped(near.stage.users)} users</h2>\n<pre>${escaped(useLines(near).join('\n'))}</pre>`}
-<h2>All that was tried</h2>
-<table><tr><th>users<th>requests/s<th>answers/s<th>middle, ms<th>${target.share} %, ms<th>failed<th>target
+<h2>All stages</h2>
+<table><tr><th>users<th>requests/s<th>responses/s<th>median, ms<th>${target.share} %, ms<th>failed<th>target
 ${measured.tried.map(row).join('\n')}
 </table>
-<p>The load was that of ${escaped(scenario.source)}. Latency counts from the time at which a request was due.</p>
+<p>Scenario: ${escaped(scenario.source)}. Latency counts from each request's scheduled time.</p>
 ${scenario.note === undefined ? '' : `<pre>${escaped(scenario.note)}</pre>`}
 </html>
 `;
 }
 
-function row({ stage, isMet }: Measured['tried'][number]): string {
+function row({ stage, isMet }: Measurement['tried'][number]): string {
   const { users, offered, served, median, latency, errors, isCutShort } = stage;
   const cells = [
     grouped(users),
     offered.toFixed(0),
     served.toFixed(0),
     median.toFixed(1),
-    isCutShort ? 'stayed away' : latency.toFixed(1),
+    isCutShort ? 'timed out' : latency.toFixed(1),
     inPercent(errors),
     isMet ? 'met' : 'missed',
   ];
   return `<tr>${cells.map((cell) => `<td>${cell}`).join('')}`;
 }
 
-/** Latency by users, with the target and the range of the answer. */
-function curve(points: readonly KneePoint[], { low, high }: Measured, within: number): string {
+/** Draws latency against users, with the target and the confidence interval of the capacity. */
+function curve(points: readonly KneePoint[], { low, high }: Measurement, within: number): string {
   const most = Math.max(1, high, ...points.map(({ users }) => users));
   const x = (users: number): number => Math.round(LEFT + (users / most) * (WIDTH - LEFT - 10));
   const y = (latency: number): number =>

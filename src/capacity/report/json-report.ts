@@ -1,8 +1,8 @@
-/** The answer for programs, and what was measured as it was. Pure. */
-import { limitWords } from '../limit/limit.ts';
-import type { Measured, Tried } from '../measure-capacity.ts';
+/** Formats the report and the raw measurements as JSON. Pure. */
+import { describeLimit } from '../limit/limit.ts';
+import type { Measurement, TrialResult } from '../measure-capacity.ts';
 import type { ReportInput } from './text-report.ts';
-import { sentence } from './words.ts';
+import { resultSentence } from './sentence.ts';
 
 export function jsonReport({ measured, scenario, subject }: ReportInput): object {
   const { users, low, high, isAtLeast, limit, tried } = measured;
@@ -13,8 +13,8 @@ export function jsonReport({ measured, scenario, subject }: ReportInput): object
     high,
     limit: kind,
     atLeast: isAtLeast,
-    sentence: sentence(measured, subject, scenario.target),
-    advice: limitWords(limit).advice,
+    sentence: resultSentence(measured, subject, scenario.target),
+    advice: describeLimit(limit).advice,
     limitDetails: details,
     target: scenario.target,
     scenario: scenario.source,
@@ -23,14 +23,14 @@ export function jsonReport({ measured, scenario, subject }: ReportInput): object
   };
 }
 
-function trialReport({ stage, isMet, machine, database }: Tried): object {
-  // Those are in a file of their own.
+function trialReport({ stage, isMet, machine, database }: TrialResult): object {
+  // The histograms go to a file of their own.
   const { histogram: _, ...figures } = stage;
   return { ...figures, met: isMet, machine: machine ?? null, database: database ?? null };
 }
 
-/** Latencies in µs from the time at which each request was due, as compressed HDR histograms (base64). */
-export function rawHistograms({ tried }: Measured): object[] {
+/** Returns the latencies as compressed HDR histograms in base64. They are in µs from each request's scheduled time. */
+export function rawHistograms({ tried }: Measurement): object[] {
   return tried.map(({ stage, isMet }) => ({
     users: stage.users,
     offered: stage.offered,

@@ -1,20 +1,20 @@
-/** What became of the load by the number of users, as a curve with few points. Pure. */
-import type { Tried } from '../measure-capacity.ts';
+/** Condenses the trials to a curve of latency against users. Pure. */
+import type { TrialResult } from '../measure-capacity.ts';
 
 export interface KneePoint {
   readonly users: number;
-  /** ms; Infinity when answers stayed away. */
+  /** The latency in ms, or Infinity when responses stopped coming. */
   readonly latency: number;
-  /** Right answers a second. */
+  /** Correct responses per second. */
   readonly served: number;
 }
 
-/** Trials whose numbers of users differ by less than this are one point. */
+/** Trials whose user counts differ by less than this factor form one point. */
 const NEAR = 1.06;
 
-/** From few to many users; where the same was tried again and again, what lies in the middle. */
-export function kneePoints(tried: readonly Tried[]): KneePoint[] {
-  const groups: Tried[][] = [];
+/** Returns the points in order of users, each with the medians of its trials. */
+export function kneePoints(tried: readonly TrialResult[]): KneePoint[] {
+  const groups: TrialResult[][] = [];
   for (const trial of tried.toSorted((a, b) => a.stage.users - b.stage.users)) {
     const last = groups.at(-1);
     const first = last?.[0]?.stage.users ?? 0;

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { leftOutText } from '../../load/scenario/left-out.ts';
-import type { Measured, Tried } from '../measure-capacity.ts';
+import type { Measurement, TrialResult } from '../measure-capacity.ts';
 import { parseScenario } from '../../load/scenario/parse-scenario.ts';
 import { htmlReport } from './html-report.ts';
 import { jsonReport } from './json-report.ts';
 import { textReport } from './text-report.ts';
-import { rounded } from './words.ts';
+import { rounded } from './sentence.ts';
 
 const scenario = parseScenario('steps: [{ path: / }]', '<b>mine</b>.yaml');
 
-function tried(users: number, latency: number): Tried {
+function tried(users: number, latency: number): TrialResult {
   const load = { processes: 1, cpu: 0.1, busiest: 0.1, delay: 1.2 };
   const stage = { users, offered: users / 5, served: users / 5, errors: 0, failures: {}, latency, median: 5 };
   const busiest = { ran: 0.5, waited: 0 };
@@ -24,7 +24,7 @@ function tried(users: number, latency: number): Tried {
   };
 }
 
-const measured: Measured = {
+const measured: Measurement = {
   users: 4812,
   low: 4490,
   high: 5020,
@@ -34,14 +34,14 @@ const measured: Measured = {
 };
 const report = { measured, scenario, subject: 'One MariaDB' };
 const SENTENCE =
-  "One MariaDB serves 4,800 users (4,500 to 5,000) with 99 % of answers within 200 ms; the redo log's fsync is the limit.";
+  "One MariaDB serves 4,800 users (4,500 to 5,000) with 99 % of responses within 200 ms; the redo log's fsync is the limit.";
 
 test('the answer is a sentence, with the knee and what was used below it', () => {
   const text = textReport(report);
   assert.equal(text.split('\n')[0], SENTENCE);
   assert.match(text, / {3}2,000 {2}██ +│ 20 ms\n {3}4,800 {2}█+ +│ 150 ms\n {3}6,000 {2}█{24}│█{24} 900 ms/);
-  assert.match(text, /with 4,850 users:\n {2}<i>shop +50 % of a processor, 90 MB/);
-  assert.match(text, /^First: 12 connections wait for commits/m);
+  assert.match(text, /with 4,850 users:\n {2}<i>shop +50 % of a CPU, 90 MB/);
+  assert.match(text, /^First: 12 connections are waiting for commits/m);
 });
 
 test('programs get numbers and a word for the limit', () => {

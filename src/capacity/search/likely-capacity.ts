@@ -1,4 +1,4 @@
-/** Which capacity explains best what became of all trials. Pure. */
+/** Estimates the capacity that best explains all trials, as a Bayesian posterior over candidate capacities. Pure. */
 
 export interface Trial {
   readonly users: number;
@@ -12,17 +12,17 @@ export interface LikelyCapacity {
   readonly high: number;
 }
 
-/** How often the target is missed far below the capacity, and met far above it. */
+/** The probabilities of missing the target far below the capacity, and of meeting it far above. */
 const DISTURBED = 0.2;
 const LUCKY = 0.02;
-/** Over which part of the capacity success turns into failure. */
+/** The relative width of the transition from success to failure. */
 const WIDTH = 0.05;
-/** From one candidate to the next. */
+/** The ratio between neighbouring candidates. */
 const GRAIN = 1.02;
-/** Shares of the probability below the ends of the range. */
+/** The quantiles of the posterior that bound the confidence interval. */
 const RANGE = [0.05, 0.95] as const;
 
-/** @param within where it is looked for */
+/** Returns the median and the interval of the capacity, which is searched between `least` and `most`. */
 export function likelyCapacity(
   trials: readonly Trial[],
   { least, most }: { readonly least: number; readonly most: number },

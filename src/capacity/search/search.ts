@@ -1,50 +1,52 @@
 /**
- * How many users can be served: which number is tried next, and the answer once enough were tried. Pure: it looks only at
- * what was tried so far.
+ * Decides which user count to try next, and when the result is known. Pure: it depends only on the trials so far.
  *
- * First the load is raised by large steps until the target is missed. Then each trial is at the capacity that explains all
- * outcomes so far best, as thresholds of perception are measured (QUEST, Watson and Pelli 1983). A machine on which others
- * work, too, misses the target now and then with few users as well; this costs a trial, not the answer.
+ * First the load is raised in large steps until the target is missed. After that, each trial is at the capacity that
+ * best explains all outcomes so far, as in the measurement of perception thresholds (QUEST, Watson and Pelli 1983). A
+ * shared machine sometimes misses the target even with few users. That costs a trial, but does not spoil the result.
  */
 import { likelyCapacity, type Trial } from './likely-capacity.ts';
 
 export interface SearchOptions {
-  /** The number that is tried first. */
+  /** The user count of the first trial. */
   readonly first: number;
-  /** There are no more users than this. */
+  /** The number of users that are available. */
   readonly most: number;
-  /** How many trials there are around the knee, and how many if they do not agree. */
+  /** The number of trials near the knee, and the number if their results disagree. */
   readonly trials: number;
   readonly mostTrials: number;
 }
 
 export interface Capacity {
-  /** 0: not even the smallest load. */
+  /** It is 0 when even the smallest load misses the target. */
   readonly users: number;
-  /** In nine of ten cases it lies between these. */
+  /** The bounds of the 90 % confidence interval. */
   readonly low: number;
   readonly high: number;
-  /** All users that there are were served: it may be more. */
+  /** All available users were served, so the real capacity may be higher. */
   readonly isAtLeast: boolean;
 }
 
-export const NOBODY: Capacity = { users: 0, low: 0, high: 0, isAtLeast: false };
+export const ZERO_CAPACITY: Capacity = { users: 0, low: 0, high: 0, isAtLeast: false };
 
-export type Next =
+export type SearchStep =
   | { readonly kind: 'try'; readonly phase: 'raise' | 'search'; readonly users: number }
   | { readonly kind: 'done'; readonly capacity: Capacity };
 
-/** From one load to the next while it is raised, and while one is looked for that is small enough. */
+/** The factors by which the load is raised after a success, and lowered until the first success. */
 const RAISE = 2;
 const LOWER = 8;
-/** A range whose ends are further apart than this says little. */
+/** An interval whose bounds differ by more than this factor needs more trials. */
 const WIDE = 1.2;
-/** So many misses mean that the load is too much. */
+/** This many misses prove that a load is too high. */
 export const CERTAIN = 3;
-/** How far from where the load was raised to it may lie: that may have ended too early, by several disturbances. */
+/**
+ * The capacity is searched within this factor of where the ramp-up stopped, because disturbances may have stopped it
+ * early.
+ */
 const DOUBT = 16;
 
-export function nextTrial(trials: readonly Trial[], options: SearchOptions): Next {
+export function nextTrial(trials: readonly Trial[], options: SearchOptions): SearchStep {
   const raised = raise(trials, options);
   if (raised.kind !== 'knee') return raised;
   const { least, most } = raised;
@@ -57,21 +59,21 @@ export function nextTrial(trials: readonly Trial[], options: SearchOptions): Nex
 
 interface Knee {
   readonly kind: 'knee';
-  /** Between these it lies. */
+  /** The bounds of the search. */
   readonly least: number;
   readonly most: number;
-  /** So many trials were needed to find that. */
+  /** The number of trials that the ramp-up took. */
   readonly used: number;
 }
 
-function raise(trials: readonly Trial[], { first, most }: SearchOptions): Next | Knee {
+function raise(trials: readonly Trial[], { first, most }: SearchOptions): SearchStep | Knee {
   let [met, missed] = [0, Infinity];
   let users = Math.min(first, most);
   for (let at = 0; ; at += 1) {
     if (met > 0 && missed < Infinity)
       return { kind: 'knee', least: met / DOUBT, most: Math.min(most, missed * DOUBT), used: at };
     if (met >= most) return done({ users: most, low: most, high: most }, true);
-    if (users < 1) return done(NOBODY, false);
+    if (users < 1) return done(ZERO_CAPACITY, false);
     if (at === trials.length) return { kind: 'try', phase: 'raise', users };
     const isMet = verdictOn(trials.slice(0, at + 1), users, most);
     if (isMet === undefined) continue;
@@ -81,14 +83,14 @@ function raise(trials: readonly Trial[], { first, most }: SearchOptions): Next |
   }
 }
 
-/** One user is tried before it is said that nobody is served. */
+/** A single user is tried before the capacity is reported as zero. */
 function lowered(users: number): number {
   return users === 1 ? 0 : Math.max(1, Math.floor(users / LOWER));
 }
 
 /**
- * Whether so many users are served; undefined while that is open. One miss, or two, may be disturbances of the machine. No search
- * follows when all users are served, so that has to be so in most of their trials.
+ * Whether this many users are served, or undefined while that is open. One or two misses may be disturbances. When all
+ * available users are served no search follows, so then most of their trials must succeed.
  */
 function verdictOn(trials: readonly Trial[], users: number, most: number): boolean | undefined {
   const own = trials.filter((trial) => trial.users === users);
@@ -97,6 +99,6 @@ function verdictOn(trials: readonly Trial[], users: number, most: number): boole
   return own.length - misses > (users === most ? misses : 0) ? true : undefined;
 }
 
-function done(found: Omit<Capacity, 'isAtLeast'>, isAtLeast: boolean): Next {
+function done(found: Omit<Capacity, 'isAtLeast'>, isAtLeast: boolean): SearchStep {
   return { kind: 'done', capacity: { ...found, isAtLeast } };
 }

@@ -1,17 +1,22 @@
-/** How long the load stays the same. Pure. */
+/** Computes the duration of a stage. Pure. */
 
-/** Of the whole time: for the load to settle, and to be measured while it is raised and near the answer. */
+/** The shares of the total duration that a stage settles for, and is measured for during the ramp-up and the search. */
 const SETTLE = 1 / 240;
 const RAISE = 3 / 240;
 const SEARCH = 5 / 240;
-/** ms. */
+/** The shortest settling and measuring times, in ms. */
 const LEAST_SETTLE = 200;
 const LEAST_MEASURE = 400;
-/** One percent of fewer requests than this says nothing; but nobody waits for them longer than this many times. */
+/**
+ * A p99 of fewer requests than this means nothing, so a stage is extended to reach it, by at most the factor `LONGER`.
+ */
 const LEAST_REQUESTS = 200;
 const LONGER = 3;
 
-/** @param duration of everything, ms @param rate requests a second */
+/**
+ * @param duration the total duration in ms
+ * @param rate requests per second
+ */
 export function stageTimes(
   duration: number,
   phase: 'raise' | 'search',

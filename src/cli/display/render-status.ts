@@ -130,7 +130,7 @@ function renderInstance(instance: InstanceStatus, { now, paint, width }: Instanc
     `for ${duration(now - instance.since)}`,
     instance.share === undefined ? undefined : `${(instance.share * 100).toFixed(1)} % of users`,
     instance.warm === undefined ? undefined : `warming up, ${Math.round(instance.warm * 100)} % of its share`,
-    sessionWords(instance),
+    describeSessions(instance),
     instance.leaveBy === undefined
       ? undefined
       : `stops in ${duration(Math.max(0, instance.leaveBy - now))} at the latest`,
@@ -141,7 +141,7 @@ function renderInstance(instance: InstanceStatus, { now, paint, width }: Instanc
   return `  ${instance.id.padEnd(width)}${paintState(instance.state, paint)}  ${paint('dim', facts.join(', '))}${problem}`;
 }
 
-function sessionWords({ sessions, pinned }: InstanceStatus): string | undefined {
+function describeSessions({ sessions, pinned }: InstanceStatus): string | undefined {
   if (pinned !== undefined) return `${counted(pinned, 'user')} left`;
   return sessions === undefined ? undefined : counted(sessions, 'session');
 }

@@ -58,7 +58,7 @@ export async function endingClearly(context: CommandContext, work: () => Promise
     return await work();
   } catch (error) {
     if (context.interrupted.aborted)
-      throw new OperationError('ended by a signal; another try goes on from here');
+      throw new OperationError('interrupted by a signal; run it again to resume');
     if (needsPerson(error)) throw new UserError(shortened(error.message), { cause: error });
     throw error;
   }

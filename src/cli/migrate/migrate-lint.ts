@@ -99,7 +99,11 @@ async function recordingFor(
   if (text === undefined) return undefined;
   if (from !== undefined || (context.env['DATABASE_URL'] ?? '') !== '') return parseRecording(usual, text);
   const hint = 'name the database in DATABASE_URL, or the last applied version with --from';
-  print(context, `${usual} is not tried without a word on what is applied: ${hint}`, 'stderr');
+  print(
+    context,
+    `${usual} is not used, because it is unknown which migrations are applied: ${hint}`,
+    'stderr',
+  );
   return undefined;
 }
 

@@ -53,7 +53,7 @@ function printPreview(preview: Preview, context: CommandContext): void {
   if (preview.drift.length > 0) print(context, 'not what the files lead to:');
   for (const line of preview.drift) print(context, `    ${line}`);
   if (preview.withoutShadow !== undefined)
-    print(context, `without a shadow, what they change is not known: ${preview.withoutShadow}`);
+    print(context, `without a shadow database, their effect is unknown: ${preview.withoutShadow}`);
 }
 
 function printStatement(
@@ -112,7 +112,7 @@ function printVerification(
     print(context, 'the schema is not what the migrations lead to (- expected, + found):');
   for (const line of describeDifference(drift)) print(context, `  ${line}`);
   if (drift.some(({ expected }) => expected === undefined)) print(context, forOthers);
-  if (broken.length > 0) print(context, 'what can not be read:');
+  if (broken.length > 0) print(context, 'unreadable objects:');
   for (const line of broken) print(context, `  ${line}`);
   if (unseen.length > 0) print(context, 'not compared:');
   for (const line of unseen) print(context, `  ${line}`);

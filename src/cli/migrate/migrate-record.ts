@@ -93,9 +93,9 @@ interface Written {
 function describeRecord({ counts }: StatementRecord, { file, added, recording }: Written): string[] {
   const { seen, unclear, refused, beyond } = counts;
   const left: readonly (readonly [number, string])[] = [
-    [unclear, 'could not be told apart into code and data'],
-    [refused, 'different ones the server does not take by themselves, such as those on temporary tables'],
-    [beyond, 'were too many different ones'],
+    [unclear, 'whose literals could not be separated from the SQL'],
+    [refused, 'distinct statements that cannot run on their own, such as those on temporary tables'],
+    [beyond, 'beyond the limit of distinct statements'],
   ];
   return [
     `${seen} statements seen; ${file} has ${recording.statements.length}, of which ${added} are new`,

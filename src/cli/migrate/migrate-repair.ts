@@ -18,7 +18,7 @@ export interface MigrateRepairOptions extends CommonOptions {
 export async function migrateRepair(options: MigrateRepairOptions, context: CommandContext): Promise<number> {
   const { applied, notApplied, reason = '' } = options;
   if ((applied === undefined) === (notApplied === undefined))
-    throw new UserError('say one of --applied V2:3 and --not-applied V2:3');
+    throw new UserError('give one of --applied V2:3 and --not-applied V2:3');
   if (reason.trim() === '') throw new UserError('--reason says how you know; it stays in the journal');
   const outcome = applied === undefined ? 'not-applied' : 'applied';
   const place = parsePlace(applied ?? notApplied ?? '');
@@ -45,7 +45,7 @@ export async function migrateRepair(options: MigrateRepairOptions, context: Comm
 function parsePlace(text: string): { version: string; statement: number } {
   const [, version, statement] = /^V?(\d+(?:[._]\d+)*):([1-9]\d*)$/.exec(text) ?? [];
   if (version === undefined)
-    throw new UserError(`"${text}" is no statement: write V2:3 for the third of version 2`);
+    throw new UserError(`"${text}" is not a statement: write V2:3 for the third of version 2`);
   return { version: canonical(version), statement: Number(statement) };
 }
 

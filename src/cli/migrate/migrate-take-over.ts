@@ -85,6 +85,6 @@ function told(taken: TakenOver, json: boolean | undefined, context: CommandConte
   const count = length === 1 ? 'counts' : 'count';
   print(context, `${counted(length, 'migration')} ${count} as applied (${taken.reason})`);
   for (const file of taken.files) print(context, `  ${file}`);
-  if (taken.others.length > 0) print(context, `left alone for good: ${taken.others.join(', ')}`);
+  if (taken.others.length > 0) print(context, `left alone permanently: ${taken.others.join(', ')}`);
   return 0;
 }

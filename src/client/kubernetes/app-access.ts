@@ -28,7 +28,7 @@ export async function readApp(client: KubeClient, ref: AppRef, signal?: AbortSig
   const others = (await appNames(client, ref.namespace)).join(', ');
   throw new UserError(
     `there is no App "${ref.name}" in the namespace "${ref.namespace}"` +
-      (others === '' ? '; bring it there: holdfast deploy' : `; there is ${others}`),
+      (others === '' ? '; create it: holdfast deploy' : `; there is ${others}`),
   );
 }
 
@@ -75,7 +75,7 @@ function patchOf(object: AppObject, { annotations, spec }: AppChange): object {
 export function requireAppType(error: unknown): never {
   if (isNotFound(error) && error.reason === 'NoSuchPath')
     throw new UserError(
-      'Holdfast is not installed in this cluster: it knows no Apps. See: holdfast doctor --context NAME',
+      'Holdfast is not installed in this cluster: the App CRD is missing. See: holdfast doctor --context NAME',
       { cause: error },
     );
   throw error;

@@ -58,7 +58,7 @@ function stateOf(
 
 function unseenReason({ status }: AppObject): string {
   return Number(status?.['observedGeneration'] ?? 0) === 0
-    ? 'no controller has looked at it yet (is it installed? holdfast doctor says so)'
+    ? 'no controller has picked it up yet (holdfast doctor checks that one is installed)'
     : 'the controller has not looked at the latest change yet';
 }
 
@@ -69,7 +69,10 @@ export function withPendingOverrides(
   pending: PendingOverrides,
 ): AppStatus {
   const services = status.services.filter((service) => isUnseen(service, pending)).map(({ name }) => name);
-  const waits = services.map((part) => ({ part, reason: 'is asked of the controller' }));
+  const waits = services.map((part) => ({
+    part,
+    reason: 'waiting for the controller to pick up the change',
+  }));
   if (isUnseenRetry(status, object, pending)) return retried(status);
   if (waits.length === 0) return status;
   return { ...status, state: 'changing', waiting: [...status.waiting, ...waits] };
@@ -101,7 +104,7 @@ function isUnseenRetry({ migrations }: Status, object: AppObject, { heldSince }:
 function retried(status: AppStatus): AppStatus {
   const { problem: _, ...rest } = status;
   const { problem: _failure, ...migrations } = status.migrations;
-  const waits = { part: 'migrations', reason: 'are tried again' };
+  const waits = { part: 'migrations', reason: 'being retried' };
   const waiting = [...status.waiting.filter(({ part }) => part !== 'migrations'), waits];
   return { ...rest, state: 'changing', migrations: { ...migrations, state: 'unknown' }, waiting };
 }

@@ -54,7 +54,7 @@ export async function explainUser(
     if (!isForbidden(error)) throw error;
     const known = explainKey(table, key, published);
     const unknown =
-      'whether a session keeps the user elsewhere is not known, as your rights do not allow to ask';
+      'a sticky session may keep the user elsewhere, but you lack the permission to query the routers';
     return { ...known, reason: `${known.reason}; ${unknown} (${error.message})` };
   }
 }

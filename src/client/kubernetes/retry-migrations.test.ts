@@ -86,7 +86,7 @@ test("a release that waits for a contract that can't start says so; `migrate run
 
 test("a Job of a release that was given up, and that can't start, is removed by `migrate run` for good", async () => {
   const simulation = await heldUpBy('migrate');
-  assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`the run before, ${WAY_OUT}`));
+  assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`the previous run, ${WAY_OUT}`));
   assert.equal(inForce(simulation), FIRST);
   assert.equal(await migrateRun(simulation), 1);
   await simulation.settle();

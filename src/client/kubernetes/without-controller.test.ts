@@ -46,7 +46,7 @@ test('without a controller nothing is said to be ready that is not', () => {
   const { state, services, database, router, waiting } = withoutController(SEEN, pods);
   assert.equal(state, 'changing');
   assert.deepEqual([database.state, router.state], ['unknown', 'ready']);
-  assert.match(waiting[0]?.reason ?? '', /nobody looks after this application/);
+  assert.match(waiting[0]?.reason ?? '', /nothing reconciles this application/);
   const [web = assert.fail()] = services;
   assert.equal(web.ready, 2);
   assert.deepEqual(

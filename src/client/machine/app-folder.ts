@@ -40,7 +40,7 @@ export async function notRunning({ state }: Pick<AppFolder, 'state'>): Promise<U
   if (left.length === 0) return new UserError('the application does not run here; start it: holdfast up');
   const names = left.map(({ record, pid }) => `${record.id} (pid ${pid})`).join(', ');
   return new UserError(
-    `its controller does not run, but what it started does: ${names}.\n` +
-      'Take it over: holdfast up. End it: holdfast down.',
+    `its controller is not running, but its processes are: ${names}.\n` +
+      'To adopt them: holdfast up. To stop them: holdfast down.',
   );
 }

@@ -14,7 +14,7 @@ export class NotRunning extends Error {
 export class ControllerLost extends OperationError {
   constructor(options?: ErrorOptions) {
     super(
-      'the controller has ended, what it started may run on (holdfast up takes it over, holdfast down ends it)',
+      'the controller has exited, and its processes may still be running (holdfast up adopts them, holdfast down stops them)',
       options,
     );
   }
@@ -78,7 +78,7 @@ function resultOf({ status, text }: { status: number; text: string }): unknown {
   const answer: unknown = JSON.parse(text);
   if (status < 400) return answer;
   const { error, kind } = answer as { error?: string; kind?: string };
-  const message = error ?? `the controller answered ${status}`;
+  const message = error ?? `the controller responded with ${status}`;
   throw kind === 'user' ? new UserError(message) : new OperationError(message);
 }
 
@@ -104,7 +104,7 @@ async function exchange(
       response.on('end', () => resolve({ status: response.statusCode ?? 0, text }));
       response.on('error', (error) => reject(describe(error)));
     });
-    call.on('timeout', () => call.destroy(new Error(`no answer within ${timeout / 1000} s`)));
+    call.on('timeout', () => call.destroy(new Error(`no response within ${timeout / 1000} s`)));
     call.on('error', (error) => reject(describe(error)));
     call.end(body === undefined ? undefined : JSON.stringify(body));
   });
@@ -115,5 +115,5 @@ function describe(error: Error): Error {
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || code === 'ENOTDIR')
     return new NotRunning('not running');
   if (code === 'ECONNRESET' || code === 'EPIPE') return new ControllerLost({ cause: error });
-  return new OperationError(`the controller could not be asked: ${error.message}`, { cause: error });
+  return new OperationError(`the controller could not be reached: ${error.message}`, { cause: error });
 }

@@ -24,7 +24,7 @@ export function planClusterDatabase(input: PhaseInput): PhasePlan<ObjectStep> {
   const tried = isTried ? { steps: [], waiting: [] } : planTrial(trial);
   const all = { steps: [...steps, ...tried.steps], waiting: [...waiting, ...tried.waiting, ...servers] };
   if (state === 'none' || state === 'ready') return all;
-  return { ...all, waiting: [...all.waiting, { part: 'database', reason: problem ?? 'starts' }] };
+  return { ...all, waiting: [...all.waiting, { part: 'database', reason: problem ?? 'starting' }] };
 }
 
 function hasOldLease({ observed }: PhaseInput): boolean {
@@ -38,7 +38,7 @@ function planTrial({ name, state, problem = 'it is being tried' }: DatabaseTrial
   const step = { kind: 'apply-object', object: 'Job', name, part: 'database', reason } as const;
   const wait: Waiting = {
     part: 'database',
-    reason: `it runs on as it was, until it is sure that it can start as it is wanted: ${problem}`,
+    reason: `it keeps running unchanged until a trial shows that the new configuration can start: ${problem}`,
   };
   return { steps: state === 'missing' ? [step] : [], waiting: [wait] };
 }

@@ -5,7 +5,7 @@ import type { PhaseInput, PhasePlan } from '../phase.ts';
  * is the sequencer.
  */
 export function planClusterLedger({ desired, observed }: PhaseInput): PhasePlan<never> {
-  const { state = 'ready', problem = 'starts' } = observed.ledger ?? {};
+  const { state = 'ready', problem = 'starting' } = observed.ledger ?? {};
   const isWaited = desired.inForce?.app.ledger !== undefined && state !== 'ready';
   return { steps: [], waiting: isWaited ? [{ part: 'ledger', reason: problem }] : [] };
 }

@@ -15,7 +15,7 @@ export function planClusterRoutes(input: PhaseInput): PhasePlan<ClusterStep> {
   const stateful = inForce.app.services.filter((service) => service.stateful !== undefined);
   const owners = stateful.flatMap((service) => ownersOf(service, input));
   const { state, problem, lacks = [] } = input.observed.router;
-  const reasons = state === 'ready' ? lacks : [problem ?? 'starts'];
+  const reasons = state === 'ready' ? lacks : [problem ?? 'starting'];
   const router = reasons.map((reason) => ({ part: 'router', reason }));
   const sessions = stateful.flatMap((service) => unsettledSessions(service, input));
   return { steps: [...steps, ...owners], waiting: [...waiting, ...router, ...sessions] };

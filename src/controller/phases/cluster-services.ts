@@ -76,9 +76,9 @@ function rolloutReason(part: string, { state, problem }: RolloutObservation): Wa
     case 'absent':
       return [{ part, reason: 'is being created' }];
     case 'changing':
-      return [{ part, reason: problem ?? 'is being brought to what is wanted' }];
+      return [{ part, reason: problem ?? 'being reconciled' }];
     case 'stuck':
-      return [{ part, reason: problem ?? 'does not get ready' }];
+      return [{ part, reason: problem ?? 'does not become ready' }];
   }
 }
 

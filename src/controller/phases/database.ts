@@ -11,7 +11,7 @@ export function planDatabase({ observed }: PhaseInput): PhasePlan<ProcessStep> {
   const ids = [...absent.map(({ id }) => id), ...missing];
   const steps = ids.map((id) => ({ kind: 'start-database', id }) as const);
   if (state === 'none' || state === 'ready') return { steps, waiting: [] };
-  const otherwise = state === 'starting' ? 'starts' : 'does not answer';
-  const reason = steps.length > 0 ? 'starts' : (problem ?? otherwise);
+  const otherwise = state === 'starting' ? 'starting' : 'not responding';
+  const reason = steps.length > 0 ? 'starting' : (problem ?? otherwise);
   return { steps, waiting: [{ part: 'database', reason }] };
 }

@@ -19,6 +19,6 @@ export function planLedger({ desired, observed }: PhaseInput): PhasePlan<Process
 function keepRunning(ledger: LedgerObservation | undefined): PhasePlan<ProcessStep> {
   const isDue = ledger === undefined || ledger.state === 'absent' || ledger.isOutdated === true;
   if (!isDue && ledger.state === 'ready') return { steps: [], waiting: [] };
-  const waiting = [{ part: 'ledger', reason: ledger?.problem ?? 'starts' }];
+  const waiting = [{ part: 'ledger', reason: ledger?.problem ?? 'starting' }];
   return { steps: isDue ? [{ kind: 'start-ledger' }] : [], waiting };
 }

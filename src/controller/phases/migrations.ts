@@ -42,7 +42,7 @@ function applySet(set: string, input: PhaseInput): PhasePlan<AdmitStep | SharedS
     case 'running':
       return wait(migrations.progress ?? 'are being applied');
     case 'retry':
-      return now >= (migrations.retryAt ?? 0) ? run : wait(migrations.problem ?? 'are tried again');
+      return now >= (migrations.retryAt ?? 0) ? run : wait(migrations.problem ?? 'being retried');
     case 'held':
       return wait(migrations.problem ?? 'are held back');
   }
@@ -58,8 +58,8 @@ function blockerOf(set: string, input: PhaseInput): string | undefined {
   if (database.state !== 'ready') return 'wait for the database';
   if (migrations.set === set) return undefined;
   if (migrations.state !== 'running') return waitsForContract(input);
-  if (migrations.problem !== undefined) return `wait for the run before, which ${migrations.problem}`;
-  return `wait for the run before${migrations.progress === undefined ? '' : `: ${migrations.progress}`}`;
+  if (migrations.problem !== undefined) return `wait for the previous run, which ${migrations.problem}`;
+  return `wait for the previous run${migrations.progress === undefined ? '' : `: ${migrations.progress}`}`;
 }
 
 /** On the first installation no older version exists, so the contract runs together with the rest. */

@@ -26,8 +26,8 @@ export function ownersReason(
     ...sentence(gone.filter(isLeaving), 'leaves', 'leave'),
     ...sentence(
       gone.filter((id) => !isLeaving(id)),
-      'has ended',
-      'have ended',
+      'has stopped',
+      'have stopped',
     ),
     ...sentence(warming.map(idOf), 'warms up', 'warm up'),
   ];

@@ -12,7 +12,9 @@ export function planRelease({ desired, observed }: PhaseInput): PhasePlan<Releas
   const rollouts = inForce.app.services.map(({ name }) => ({ name, ...observed.rollouts?.[name] }));
   const stuck = rollouts.filter(({ state, name }) => state === 'stuck' && isUpToDate(name, observed));
   if (stuck.length > 0 && accepted !== undefined) {
-    const reasons = stuck.map(({ name, problem }) => `${name}: ${problem ?? 'it did not get ready in time'}`);
+    const reasons = stuck.map(
+      ({ name, problem }) => `${name}: ${problem ?? 'it did not become ready in time'}`,
+    );
     return { steps: [{ kind: 'roll-back', reason: reasons.join('; ') }], waiting: [] };
   }
   const isComplete = rollouts.every(({ state, name }) => state === 'complete' && isUpToDate(name, observed));

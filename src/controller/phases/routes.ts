@@ -29,14 +29,14 @@ function planRouter(input: PhaseInput): PhasePlan<MachineStep> {
   const { state, problem } = observed.router;
   switch (state) {
     case 'absent':
-      return { steps: [{ kind: 'start-router', structure }], waiting: [wait(problem ?? 'starts')] };
+      return { steps: [{ kind: 'start-router', structure }], waiting: [wait(problem ?? 'starting')] };
     case 'starting':
     case 'failed':
-      return { steps: [], waiting: [wait(problem ?? 'starts')] };
+      return { steps: [], waiting: [wait(problem ?? 'starting')] };
     case 'ready':
       return observed.router.structure === structure
         ? planBackends(input)
-        : { steps: [{ kind: 'reload-router', structure }], waiting: [wait('takes over another structure')] };
+        : { steps: [{ kind: 'reload-router', structure }], waiting: [wait('reloading its configuration')] };
   }
 }
 
@@ -83,12 +83,12 @@ function whyUnwanted(
   table: OwnerTable | undefined,
 ): string | undefined {
   if (state === 'dead') return GONE;
-  if (state === 'stopping') return 'it ends';
+  if (state === 'stopping') return 'it is stopping';
   if (state !== 'unready' || session?.isSilent !== true || table === undefined) return undefined;
   // Requests that are queued at an unresponsive instance would never be answered.
   return table.slots.includes(table.owners.indexOf(id))
     ? undefined
-    : 'it does not answer, and others have its users';
+    : 'it is unresponsive, and other instances have its users';
 }
 
 /** An instance is added only when it is ready and responsive. */

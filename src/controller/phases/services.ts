@@ -28,7 +28,10 @@ export function planServices(input: PhaseInput): PhasePlan<InstanceStep> {
     steps: [...plans.flatMap((p) => p.steps), ...orphans.flatMap((orphan) => endOrphan(orphan, input))],
     waiting: [
       ...plans.flatMap((p) => p.waiting),
-      ...orphans.map(({ id }) => ({ part: id, reason: 'ends, the file no longer names its service' })),
+      ...orphans.map(({ id }) => ({
+        part: id,
+        reason: 'stopping, because the file no longer names its service',
+      })),
     ],
   };
 }

@@ -167,7 +167,7 @@ test('instances that have never answered the protocol are named, and have failed
   for (const ordinal of [1, 2]) place.set(ordinal, 'ready', 1, false);
   for (const [id, instance] of place.instances)
     place.instances.set(id, { ...instance, session: { isSilent: true } });
-  assert.match(planRoutes(place.input()).waiting[0]?.reason ?? '', /do not answer the hand-over protocol/);
+  assert.match(planRoutes(place.input()).waiting[0]?.reason ?? '', /do not answer the handoff protocol/);
   assert.equal(lacksHandoffProtocol(login, place.input()), false);
   place.now = login.health.start + 1;
   assert.equal(lacksHandoffProtocol(login, place.input()), true);
@@ -179,7 +179,9 @@ test('an application is not ready between two steps of a hand-over', () => {
   const place = settled();
   assert.deepEqual(planRoutes(place.input()), { steps: [], waiting: [] });
   place.isBusy = true;
-  assert.deepEqual(planRoutes(place.input()).waiting, [{ part: 'login', reason: 'hands sessions over' }]);
+  assert.deepEqual(planRoutes(place.input()).waiting, [
+    { part: 'login', reason: 'session handoff in progress' },
+  ]);
 });
 
 test('a new instance is told the table before it gets a slot', () => {

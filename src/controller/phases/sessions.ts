@@ -46,7 +46,7 @@ export function planSessions(service: Service, input: PhaseInput, pace: HandoffP
 export function unsettledSessions(service: Service, input: PhaseInput): Waiting[] {
   if (service.stateful?.handoff !== true) return [];
   const view = viewOf(service, input);
-  if (view.isTelling) return [{ part: service.name, reason: 'hands sessions over' }];
+  if (view.isTelling) return [{ part: service.name, reason: 'session handoff in progress' }];
   const ready = readyWithoutOwners(view);
   if (ready.length === 0) return [];
   if (ready.every(isMute)) return [{ part: service.name, reason: MUTE }];
@@ -56,7 +56,7 @@ export function unsettledSessions(service: Service, input: PhaseInput): Waiting[
 }
 
 const MUTE =
-  'its instances do not answer the hand-over protocol; let them speak it (holdfast session check), or remove `handoff: true`';
+  'its instances do not answer the handoff protocol; implement it (holdfast session check), or remove `handoff: true`';
 
 /**
  * Whether the instances have had time to start and have never answered the handoff protocol. Each user would then reach

@@ -6,10 +6,10 @@ import { connectionOptions, parseConnectionUrl } from '../../database/connection
 import { killOwnMigrator } from '../../drill/faults/database.ts';
 import { isRefused } from '../../drill/machine/processes.ts';
 import { NumberedWrites } from '../../drill/numbered-writes.ts';
-import { machineTime } from '../../load/asked.ts';
+import { machineTime } from '../../load/request-record.ts';
 import { Interrupted } from '../../load/interrupted.ts';
 import type { Load } from '../../load/load.ts';
-import type { PlayCalls } from '../../load/remote/play-calls.ts';
+import type { LoadPodCalls } from '../../load/remote/load-pod-calls.ts';
 import type { Scenario } from '../../load/scenario/scenario.ts';
 import type { DaemonContext } from '../context.ts';
 
@@ -28,7 +28,7 @@ export interface LoadPodState {
   readonly context: Pick<DaemonContext, 'env' | 'interrupted'>;
 }
 
-export function loadPodCalls({ playing, over, finish, context }: LoadPodState): PlayCalls {
+export function loadPodCalls({ playing, over, finish, context }: LoadPodState): LoadPodCalls {
   const loaded = async (): Promise<Load> => (await playing).load;
   const database = (): string => {
     const url = context.env['DATABASE_URL'];
@@ -57,7 +57,7 @@ export function loadPodCalls({ playing, over, finish, context }: LoadPodState): 
   };
 }
 
-type WriteCalls = Pick<PlayCalls, 'startWrites' | 'nextWrite' | 'lostWrites' | 'endWrites'>;
+type WriteCalls = Pick<LoadPodCalls, 'startWrites' | 'nextWrite' | 'lostWrites' | 'endWrites'>;
 
 /** @param over also stops the writes when the client is gone and can no longer request that */
 function writeCalls(database: () => string, over: AbortSignal): WriteCalls {

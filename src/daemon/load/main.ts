@@ -9,9 +9,9 @@ import { createAdaptorServer } from '@hono/node-server';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { createLogger } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
-import { answeredScenario } from '../../load/answered-steps.ts';
+import { answeredScenario } from '../../load/working-steps.ts';
 import { callsApi } from '../../load/remote/calls-api.ts';
-import type { Play } from '../../load/remote/play-calls.ts';
+import type { LoadPodSettings } from '../../load/remote/load-pod-calls.ts';
 import { LOST_AFTER } from '../../load/remote/remote-calls.ts';
 import { withUsers } from '../../load/virtual-users.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
@@ -35,7 +35,11 @@ export async function load(context: DaemonContext): Promise<number> {
   const end = new AbortController();
   const interrupted = AbortSignal.any([context.interrupted, end.signal]);
   const playing = Promise.withResolvers<RunningLoad>();
-  const over = runUsers(JSON.parse(play ?? '') as Play, { ...context, interrupted }, playing.resolve);
+  const over = runUsers(
+    JSON.parse(play ?? '') as LoadPodSettings,
+    { ...context, interrupted },
+    playing.resolve,
+  );
   over.catch(playing.reject);
   // The error reaches the client through its next call.
   playing.promise.catch(() => undefined);
@@ -69,7 +73,7 @@ export async function load(context: DaemonContext): Promise<number> {
 
 /** Resolves when the users have been created, used and removed again. */
 async function runUsers(
-  { scenario: wanted, isGuessed, url }: Play,
+  { scenario: wanted, isGuessed, url }: LoadPodSettings,
   context: DaemonContext,
   begun: (playing: RunningLoad) => void,
 ): Promise<void> {

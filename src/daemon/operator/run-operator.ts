@@ -69,7 +69,7 @@ async function reconcileAll(
   mayAct: () => boolean,
 ): Promise<void> {
   const { cache, log, askAgent: ask, sendProbe } = context;
-  log('controller', 'leads');
+  log('controller', 'became the leader');
   const onError = (key: string, error: unknown): void => {
     if (!isStaleWrite(error)) log(key, messageOf(error), 'error');
   };
@@ -105,7 +105,7 @@ async function reconcileAll(
     await queue.run(signal);
   } finally {
     forget();
-    log('controller', 'does not lead any more');
+    log('controller', 'is no longer the leader');
   }
 }
 

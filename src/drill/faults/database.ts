@@ -6,7 +6,7 @@ import type { Target } from '../../client/app-client.ts';
 import type { MemberStatus, Status } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import { killMigrator, type KilledMigrator } from '../killed-migrator.ts';
-import { standStill, withoutRoom, type PassingFault } from '../passing-faults.ts';
+import { freeze, fullDisk, type TemporaryFault } from './temporary-faults.ts';
 import { DrillNotApplicable, untilWritten, type ActiveDrill, type Fault } from './fault.ts';
 
 const DATABASE_DRILLS = [
@@ -25,7 +25,7 @@ export function isDatabaseDrill(name: DrillName): name is DatabaseDrill {
 /** Both functions resolve with undefined on success, and otherwise with a description of the problem. */
 export interface ServerProcesses {
   readonly kill: (server: MemberStatus) => Promise<string | undefined>;
-  readonly suffer: (server: MemberStatus, fault: PassingFault) => Promise<string | undefined>;
+  readonly suffer: (server: MemberStatus, fault: TemporaryFault) => Promise<string | undefined>;
 }
 
 /** @throws DrillNotApplicable when the database has another topology */
@@ -38,10 +38,10 @@ export async function databaseFault(
   requireTopology(name, status, name === 'kill-database' ? ['single'] : ['replication', 'galera']);
   const { members = [] } = status.database;
   const primary = primaryOf(status);
-  if (primary === undefined) throw new DrillNotApplicable('no server takes writes');
+  if (primary === undefined) throw new DrillNotApplicable('there is no primary');
   if (name === 'freeze-primary')
     return {
-      act: () => untilWritten([suffer(primary, standStill)], drilled),
+      act: () => untilWritten([suffer(primary, freeze)], drilled),
       isNoticed: (now) => primaryOf(now)?.id !== primary.id,
     };
   if (name === 'fill-disk') {
@@ -50,7 +50,7 @@ export async function databaseFault(
     if (copy === undefined) throw new DrillNotApplicable('no server is the standby');
     return {
       act: async () =>
-        (await untilWritten([suffer(copy, withoutRoom)], drilled)) ??
+        (await untilWritten([suffer(copy, fullDisk)], drilled)) ??
         (isDeepStrictEqual((await lease()).standby, standby)
           ? `${copy.id} is still the standby, so its disk was not full`
           : undefined),

@@ -8,8 +8,8 @@ import type { InstanceStatus, Status } from '../../platform/status.ts';
 import type { DrillName } from '../drills.ts';
 import type { PolledApplication } from '../health.ts';
 import type { KilledMigrator } from '../killed-migrator.ts';
-import type { Shown } from '../report.ts';
-import type { DrillLoad } from '../run-drill.ts';
+import type { DrillReport } from '../report.ts';
+import type { DrillLoad } from '../timeline.ts';
 import type { Writes } from '../writes.ts';
 
 /** Everything that a drill needs from the platform. */
@@ -54,7 +54,7 @@ export interface Fault {
   /** Whether the status already reflects the fault. A `ready` status may still be from before it. */
   readonly isNoticed?: (status: Status) => boolean;
   /** What the fault itself has observed, available after `act`. */
-  readonly found?: Pick<Shown, 'moved' | 'lost'>;
+  readonly found?: Pick<DrillReport, 'moved' | 'lost'>;
   /** Returns the promises that are broken in the status after the recovery. */
   readonly wrongAtRest?: (status: Status) => readonly string[];
 }

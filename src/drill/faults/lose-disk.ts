@@ -26,7 +26,7 @@ export async function loseDisk(
   const { status, lease } = drilled;
   requireTopology('lose-disk', status, ['replication', 'galera']);
   const victim = status.database.members?.find(({ role }) => role === 'primary');
-  if (victim === undefined) throw new DrillNotApplicable('no server takes writes');
+  if (victim === undefined) throw new DrillNotApplicable('there is no primary');
   const risk = whyNotRedundant(status.database, await lease());
   if (risk !== undefined)
     throw new DrillNotApplicable(`lose-disk needs healthy members and a standby. ${risk}`);
@@ -56,7 +56,7 @@ export async function loseDisk(
 
 /** Why the database could not lose its primary's disk safely right now. Pure. */
 function whyNotRedundant(database: Status['database'] | undefined, lease: Lease): string | undefined {
-  if (database === undefined) return 'The controller does not answer.';
+  if (database === undefined) return 'The controller does not respond.';
   const { topology, members = [] } = database;
   const unhealthy = members.find(({ state, problem }) => state !== 'ready' || problem !== undefined);
   if (unhealthy !== undefined)

@@ -4,11 +4,11 @@ import type { Target } from '../../client/app-client.ts';
 import { withExplicitContext } from '../../client/kubernetes/connection.ts';
 import { withClusterLoad } from '../../load/kubernetes/cluster-load.ts';
 import { prepareClusterTest } from '../../load/kubernetes/tested-application.ts';
-import type { PlayCalls } from '../../load/remote/play-calls.ts';
-import type { Ask } from '../../load/remote/remote-calls.ts';
+import type { LoadPodCalls } from '../../load/remote/load-pod-calls.ts';
+import type { RemoteCall } from '../../load/remote/remote-calls.ts';
 import { commonEnvironment, type DrillSettings } from '../environment.ts';
 import type { DrillEnvironment } from '../faults/fault.ts';
-import type { DrillLoad } from '../run-drill.ts';
+import type { DrillLoad } from '../timeline.ts';
 import { DRILL_WARNING, forDrills } from '../scenario.ts';
 import { unlessInterrupted, type Writes } from '../writes.ts';
 import { clusterFault } from './faults.ts';
@@ -53,7 +53,7 @@ interface Going {
   isOver: boolean;
 }
 
-function loadOver(ask: Ask<PlayCalls>): DrillLoad {
+function loadOver(ask: RemoteCall<LoadPodCalls>): DrillLoad {
   let going: Going = { isOver: true };
   return {
     startUsers: (users) => ask('startUsers', users),
@@ -73,14 +73,14 @@ function loadOver(ask: Ask<PlayCalls>): DrillLoad {
 }
 
 /** The stop request may overtake the start request, so it is repeated until the load has ended. */
-async function untilOver(going: Readonly<Going>, ask: Ask<PlayCalls>): Promise<void> {
+async function untilOver(going: Readonly<Going>, ask: RemoteCall<LoadPodCalls>): Promise<void> {
   while (!going.isOver) {
     await ask('enough').catch(() => undefined);
     await sleep(ENOUGH_PAUSE);
   }
 }
 
-function writesOver(ask: Ask<PlayCalls>, hurried: AbortSignal): Writes {
+function writesOver(ask: RemoteCall<LoadPodCalls>, hurried: AbortSignal): Writes {
   let count = 0;
   return {
     get count() {

@@ -137,7 +137,7 @@ async function drainNode(cluster: DrilledCluster, drilled: ActiveDrill): Promise
       withUndo(
         registerUndo(['drill', '--release-node', node, ...drilled.options], drilled.target.env),
         drained,
-        `${node} takes no pods yet: kubectl uncordon ${node}`,
+        `${node} is still cordoned: kubectl uncordon ${node}`,
       ),
   };
 }

@@ -47,7 +47,7 @@ const CONTROLLER = 'app.kubernetes.io/name=holdfast,app.kubernetes.io/component=
 /** Kills the leading controller. Resolves once there is a leader again, or with a description of what went wrong. */
 export async function killLeader(client: KubeClient, signal: AbortSignal): Promise<string | undefined> {
   const pod = await leaderOf(client);
-  if (pod === undefined) return 'no controller leads';
+  if (pod === undefined) return 'no controller is the leader';
   const problem = await killContainer(client, { pod, container: 'controller' }, signal);
   return problem ?? (await untilLeaderElected(client, pod, signal));
 }
@@ -74,5 +74,5 @@ async function untilLeaderElected(
     if ((await renewed()) !== last) return undefined;
     await sleep(PAUSE);
   }
-  return 'no controller leads any more';
+  return 'no controller became the leader again';
 }

@@ -13,7 +13,7 @@ import {
 } from '../faults/fault.ts';
 import { loseDisk } from '../faults/lose-disk.ts';
 import { scale } from '../faults/scale.ts';
-import { standStill } from '../passing-faults.ts';
+import { freeze } from '../faults/temporary-faults.ts';
 import { machineDisk } from './disk.ts';
 import { killController, type ControlledApp } from './kill-controller.ts';
 import { injectFault, killAll, unreachable } from './processes.ts';
@@ -30,7 +30,7 @@ export function machineFault(
       return killInstance(victimOf(drilled, isVictim));
     case 'freeze-instance': {
       const { pid } = victimOf(drilled, isVictim);
-      return { act: () => injectFault(pid, standStill) };
+      return { act: () => injectFault(pid, freeze) };
     }
     case 'restart':
       return restart(drilled);

@@ -48,7 +48,7 @@ async function replaceable(place: ControlledApp): Promise<StartedProcess> {
   const controller = holderOf(place.state.lock);
   if (controller?.command.includes('controller') !== true)
     throw new DrillNotApplicable(
-      'its controller runs in a terminal: end it there, and start it with holdfast up --detach',
+      'its controller runs in a terminal: stop it there, and start it with holdfast up --detach',
     );
   const change = await changeBy(controller.env, place).catch((error: unknown) => {
     if (error instanceof UserError) return `no other controller could be started: ${messageOf(error)}`;

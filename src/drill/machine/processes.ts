@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { socketHost } from '../../base/host-and-port.ts';
 import { sleep } from '../../base/sleep.ts';
-import type { PassingFault } from '../passing-faults.ts';
+import type { TemporaryFault } from '../faults/temporary-faults.ts';
 
 /** Kills a process and its children, as a crash would. Each managed process leads its own process group. */
 export function killAll(leader: number): void {
@@ -15,11 +15,11 @@ export function killAll(leader: number): void {
  * Injects a temporary fault into a process group, from a detached process that also undoes it if this one dies.
  * Resolves when the fault is over, or with a description of what went wrong.
  */
-export async function injectFault(leader: number, fault: PassingFault): Promise<string | undefined> {
+export async function injectFault(leader: number, fault: TemporaryFault): Promise<string | undefined> {
   const [program, ...args] = fault({ group: leader });
   const child = spawn(program, args, { stdio: 'ignore', detached: true });
   const [code] = (await once(child, 'exit')) as [number | null];
-  return code === 0 ? undefined : `the process ${leader} has ended meanwhile, or could not be reached`;
+  return code === 0 ? undefined : `the process ${leader} has exited meanwhile, or could not be reached`;
 }
 
 /** How long the kernel may take to close the sockets of a killed process, in ms. */

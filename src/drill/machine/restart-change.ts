@@ -18,10 +18,10 @@ export interface ControllerStart {
 
 export function changeByStart({ app, inForce, shell }: ControllerStart): string | undefined {
   if (!isDeepStrictEqual(JSON.parse(JSON.stringify(app)), inForce))
-    return 'the file has changes that another controller would put in force; do that first: holdfast up';
+    return 'the file has changes that another controller would apply; do that first: holdfast up';
   const missing = shellVariables(app).filter((name) => shell[name] === undefined);
   if (missing.length === 0) return undefined;
-  return `another controller would lack ${missing.join(', ')}, which this one got after its start; start it anew: ${RESTART_COMMANDS}`;
+  return `another controller would lack ${missing.join(', ')}, which this one got after its start; restart the application: ${RESTART_COMMANDS}`;
 }
 
 /** @param phases what `up` would do with the running controller's original environment */

@@ -8,21 +8,21 @@ import { namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { AppObject } from '../../platform/kubernetes/observe/kinds.ts';
 import { Interrupted } from '../interrupted.ts';
 import { CALL_TOKEN } from '../remote/calls-api.ts';
-import type { Play, PlayCalls } from '../remote/play-calls.ts';
-import { remoteCalls, type Ask } from '../remote/remote-calls.ts';
+import type { LoadPodSettings, LoadPodCalls } from '../remote/load-pod-calls.ts';
+import { remoteCalls, type RemoteCall } from '../remote/remote-calls.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { startLoadPod, type LoadPod } from './load-pod.ts';
 
 const TOKEN_BYTES = 24;
 
-export interface ClusterUsers extends Omit<Play, 'url'> {
+export interface ClusterUsers extends Omit<LoadPodSettings, 'url'> {
   readonly client: KubeClient;
   readonly object: AppObject;
   readonly app: App;
 }
 
 export interface ClusterLoad {
-  readonly ask: Ask<PlayCalls>;
+  readonly ask: RemoteCall<LoadPodCalls>;
   /** The scenario as the pod runs it. */
   readonly scenario: Scenario;
   /** The node that the pod runs on. */
@@ -43,13 +43,13 @@ export async function withClusterLoad<Result>(
   const { interrupted, hurried } = target;
   const token = randomBytes(TOKEN_BYTES).toString('base64url');
   // Traffic inside the cluster is plain HTTP, even where real users get HTTPS.
-  const play: Play = { scenario, isGuessed, url: `http://${namesOf(cluster.app.name).router}` };
+  const play: LoadPodSettings = { scenario, isGuessed, url: `http://${namesOf(cluster.app.name).router}` };
   const files = { token, 'play.json': JSON.stringify(play) };
   const pod = await startLoadPod({ ...cluster, files, signal: interrupted }).catch((error: unknown) => {
     throw interrupted.aborted ? new Interrupted() : error;
   });
   try {
-    const ask = remoteCalls<PlayCalls>((path, body) => pod.send(path, body, { [CALL_TOKEN]: token }));
+    const ask = remoteCalls<LoadPodCalls>((path, body) => pod.send(path, body, { [CALL_TOKEN]: token }));
     return await withPodSession({ ask, pod, interrupted, hurried }, (load) => {
       target.notify(`scenario: ${load.scenario.source}`);
       return work(load);
@@ -60,7 +60,7 @@ export async function withClusterLoad<Result>(
 }
 
 interface PodSession extends Pick<Target, 'interrupted' | 'hurried'> {
-  readonly ask: Ask<PlayCalls>;
+  readonly ask: RemoteCall<LoadPodCalls>;
   readonly pod: LoadPod;
 }
 

@@ -102,7 +102,7 @@ async function running(
     await sleep(POLL_INTERVAL, limit);
   }
   signal.throwIfAborted();
-  throw new OperationError(`the Job ${name}, which makes the load, does not start: ${start.problem}`);
+  throw new OperationError(`the Job ${name}, which generates the load, does not start: ${start.problem}`);
 }
 
 interface Start {

@@ -2,14 +2,14 @@
 import { loadApp } from '../../app/load.ts';
 import type { App } from '../../app/model.ts';
 import { UserError } from '../../base/errors.ts';
-import type { Part } from '../../base/process-usage.ts';
+import type { ProcessGroup } from '../../base/process-usage.ts';
 import type { Target } from '../../client/app-client.ts';
 import { localDatabase } from '../../client/local-database.ts';
 import { connectMachine, type MachineClient } from '../../client/machine/machine-client.ts';
 import type { AppStatus } from '../../controller/control.ts';
 import { adminUser, migratorUser } from '../../database/accounts.ts';
 import { componentsOf } from '../../platform/components.ts';
-import { answeredScenario } from '../answered-steps.ts';
+import { answeredScenario } from '../working-steps.ts';
 import { readyStatus, requireForTests, withCount, type LoadTestOptions } from '../preconditions.ts';
 import { defaultScenario } from '../scenario/default-scenario.ts';
 import { findScenario } from '../scenario/find-scenario.ts';
@@ -19,7 +19,7 @@ export interface TestedApplication {
   /** The URL that real users use. */
   readonly url: string;
   /** Returns the current processes. The load may add instances or crash a server. */
-  readonly parts: () => Promise<readonly Part[]>;
+  readonly parts: () => Promise<readonly ProcessGroup[]>;
   readonly database?: TestedDatabase;
 }
 
@@ -44,7 +44,7 @@ export async function testedApplication(
   if (url === null) throw new UserError('the application has no URL, so it has no users');
   const { folder } = client.location;
   // The controller may be restarting.
-  const parts = async (): Promise<Part[]> =>
+  const parts = async (): Promise<ProcessGroup[]> =>
     processesOf((await client.status().catch(() => undefined)) ?? status);
   if (app.database === undefined) return { url, parts };
   const as = (user: string): ReturnType<typeof localDatabase> =>
@@ -54,7 +54,7 @@ export async function testedApplication(
   return { url, parts, database };
 }
 
-function processesOf(status: AppStatus): Part[] {
+function processesOf(status: AppStatus): ProcessGroup[] {
   const instances = status.services.flatMap(({ name: service, instances }) =>
     instances.map(({ id, pid }) => ({ name: id, service, pid })),
   );

@@ -1,13 +1,13 @@
 /**
- * Lets a program elsewhere call functions of this one. A call has an id and is sent again and again until its result is
- * there: so it is carried out once, whatever becomes of a connection, and no connection is silent for long.
+ * The server side of a small RPC protocol. Each call has an id and is resent until its result is ready. It therefore
+ * runs exactly once whatever happens to a connection, and no connection stays idle for long.
  */
 import { Hono } from 'hono';
 import { isSameSecret } from '../../base/digest.ts';
 import { messageOf, UserError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 
-/** Functions by name. */
+/** The callable functions, by name. */
 export type Calls = object;
 
 export interface Call {
@@ -21,10 +21,10 @@ export type CallResult =
 
 export const CALL_TOKEN = 'x-holdfast-token';
 
-/** An answer that says only that the result is not there yet comes after this time; ms. */
+/** After this many ms without a result, the server responds with 204 and the client asks again. */
 const PATIENCE = 4_000;
 
-/** @param heard is called for each request that has the token */
+/** @param heard is called for each authenticated request */
 export function callsApi(
   calls: Calls,
   { token, heard }: { readonly token: string; readonly heard: () => void },

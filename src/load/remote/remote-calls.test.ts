@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UserError } from '../../base/errors.ts';
 import { CALL_TOKEN, callsApi } from './calls-api.ts';
-import { remoteCalls, type Ask, type Send } from './remote-calls.ts';
+import { remoteCalls, type RemoteCall, type Send } from './remote-calls.ts';
 
 interface Counter {
   add(number: number): Promise<number>;
@@ -11,7 +11,7 @@ interface Counter {
 }
 
 /** @param send gets each request on its way */
-function counter(around: (send: Send) => Send = (send) => send): Ask<Counter> {
+function counter(around: (send: Send) => Send = (send) => send): RemoteCall<Counter> {
   let sum = 0;
   const calls: Counter = {
     add: (number) => Promise.resolve((sum += number)),

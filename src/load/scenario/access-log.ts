@@ -1,7 +1,7 @@
-/** The requests of an access log. Only those that read are replayed, because a log has no bodies. Pure. */
+/** Reads the requests in an access log. Only GET and HEAD are replayed, because a log has no bodies. Pure. */
 import { UserError } from '../../base/errors.ts';
 import { counted, listed, printable } from '../../base/format.ts';
-import { ANSWER_TIMEOUT, isEventStream } from '../answer-reader.ts';
+import { RESPONSE_TIMEOUT, isEventStream } from '../generator/response-reader.ts';
 import { byFrequency, leftOutText, summarize, type Reason, type Verdict } from './left-out.ts';
 import { parseLogLine, type LoggedRequest } from './log-line.ts';
 import { isApiHost, isChosen, isSameHost } from './recorded-hosts.ts';
@@ -11,14 +11,14 @@ interface Line extends Verdict {
   readonly request?: RecordedRequest;
 }
 
-/** A scenario may quote a line of a log, but has steps. */
+/** A scenario may quote a log line, but it also has a `steps` key. */
 export function looksLikeLog(text: string): boolean {
   return !/^\s*\{?\s*"?steps"?\s*:/m.test(text) && linesOf(text).some((line) => parseLogLine(line));
 }
 
 /**
- * @param file as messages name it
- * @param chosen the hosts whose requests count; without any, the most frequent host and its API
+ * @param file the file's name for messages
+ * @param chosen the hosts to replay; the default is the most frequent host and its API
  * @throws UserError when no request is left
  */
 export function readAccessLog(text: string, file: string, chosen: readonly string[] = []): Recording {
@@ -73,10 +73,10 @@ function reasonOf(logged: LoggedRequest): Reason | undefined {
   if (status >= 400) return 'errorStatus';
   if (logged.isLocal === true) return 'local';
   if (isEventStream(contentType)) return 'eventStream';
-  return durationMs > ANSWER_TIMEOUT ? 'longRunning' : undefined;
+  return durationMs > RESPONSE_TIMEOUT ? 'longRunning' : undefined;
 }
 
-/** nginx and Apache write a byte that is not plain as `\xE9`, and HAProxy as `#E9`. Other servers write it as it came. */
+/** nginx and Apache log a non-ASCII byte as `\xE9`, and HAProxy as `#E9`. Other servers log it unchanged. */
 function sendable(path: string): string {
   return path
     .toWellFormed()

@@ -1,13 +1,13 @@
-/** The entries of an HTTP Archive (HAR 1.2), and each as a request to send again. Pure. */
+/** Parses the entries of an HTTP Archive (HAR 1.2), and converts each to a request that can be replayed. Pure. */
 import { z } from 'zod';
 import { UserError } from '../../base/errors.ts';
 import type { RecordedRequest } from './recorded-scenario.ts';
 import { inHeader } from './template.ts';
 
-/** What a method and the name of a header are made of (RFC 9110, 5.6.2). */
+/** The characters of a method or a header name (RFC 9110, 5.6.2). */
 const TOKEN = /^[\w!#$%&'*+.^`|~-]+$/;
 
-/** Tools write null, or nothing, for what they do not know. */
+/** Tools write null, or omit the field, for what they do not know. */
 const optional = <Type extends z.ZodType>(type: Type) => type.optional().catch(undefined);
 const textOrEmpty = z.string().catch('');
 const headers = z.array(z.object({ name: textOrEmpty, value: textOrEmpty })).catch([]);
@@ -32,7 +32,7 @@ const entrySchema = z.object({
     .refine(({ method, url }) => TOKEN.test(method) || method === '' || !/^https?:/i.test(url), {
       path: ['method'],
     }),
-  // A request that was still under way has no response.
+  // A request that was still in flight has no response.
   response: z.preprocess(
     (response) => response ?? {},
     z.object({
@@ -48,24 +48,28 @@ const entrySchema = z.object({
 const archiveSchema = z.object({
   log: z.object({ creator: optional(z.object({ name: z.string() })), entries: z.array(entrySchema) }),
 });
-export interface Entry extends z.output<typeof entrySchema> {
+export interface ArchiveEntry extends z.output<typeof entrySchema> {
   /** The program that wrote the archive. */
   readonly creator: string;
-  /** When the request was sent; ms. */
+  /** When the request was sent, in ms since the epoch. */
   readonly at: number;
 }
 type PostData = z.output<typeof postDataSchema>;
 
-/** The load has its own: of the connection, of the browser's memory, and of where the page was. */
+/** These headers are not replayed, because they belong to the recorded connection, browser cache or page. */
 const LEFT_OUT =
   /^(?:host$|connection$|content-length$|cookie$|accept-encoding$|transfer-encoding$|origin$|referer$|if-|sec-|upgrade)/i;
 const BOUNDARY = 'holdfast-recorded-form';
 
-/** In the order of time, which HAR 1.2 leaves to the reader. @param file as messages name it. @throws UserError when it is no HTTP Archive */
-export function entriesOf(text: string, file: string): readonly Entry[] {
+/**
+ * Returns the entries sorted by time, which HAR 1.2 leaves to the reader.
+ * @param file the file's name for messages
+ * @throws UserError when it is not an HTTP Archive
+ */
+export function entriesOf(text: string, file: string): readonly ArchiveEntry[] {
   const wrong = (why: string, cause?: unknown): UserError =>
     new UserError(
-      `${file} is no HTTP Archive: ${why}. Save the requests as HAR in the browser's developer tools.`,
+      `${file} is not an HTTP Archive: ${why}. Save the requests as HAR in the browser's developer tools.`,
       { cause },
     );
   let data: unknown;
@@ -84,7 +88,7 @@ export function entriesOf(text: string, file: string): readonly Entry[] {
 const EARLIEST = Date.UTC(2000, 0);
 
 /** An entry without a usable time gets that of the next one, to which a redirect has led. */
-function inOrder({ creator, entries }: z.output<typeof archiveSchema>['log']): Entry[] {
+function inOrder({ creator, entries }: z.output<typeof archiveSchema>['log']): ArchiveEntry[] {
   const times = entries.map(({ startedDateTime }) => Date.parse(startedDateTime));
   const earliest = times.some((at) => at >= EARLIEST) ? EARLIEST : 0;
   for (
@@ -100,54 +104,56 @@ function inOrder({ creator, entries }: z.output<typeof archiveSchema>['log']): E
     .toSorted((one, other) => one.at - other.at || 0);
 }
 
-/** The value of a header of the request. */
-export function sent({ request }: Entry, header: string): string | undefined {
+/** Returns the value of a request header. */
+export function requestHeader({ request }: ArchiveEntry, header: string): string | undefined {
   return request.headers.find(({ name }) => name.toLowerCase() === header)?.value;
 }
 
-export function contentTypes(entry: Entry): string[] {
-  return [entry.response.content?.mimeType ?? '', ...answered(entry, 'content-type')];
+export function contentTypes(entry: ArchiveEntry): string[] {
+  return [entry.response.content?.mimeType ?? '', ...responseHeaders(entry, 'content-type')];
 }
 
-export function isHtml(entry: Entry): boolean {
+export function isHtml(entry: ArchiveEntry): boolean {
   return contentTypes(entry).some((type) => /^text\/html\b/i.test(type));
 }
 
-/** The body of the response; empty if it was not recorded. */
-export function bodyText({ response: { content } }: Entry): string {
+/** Returns the response body, or an empty string if it was not recorded. */
+export function bodyText({ response: { content } }: ArchiveEntry): string {
   return content?.encoding === 'base64'
     ? Buffer.from(content.text, 'base64').toString()
     : (content?.text ?? '');
 }
 
-/** The values of a header of the answer. Firefox joins them by line breaks, and Safari joins cookies by commas. */
-export function answered({ response }: Entry, header: string): string[] {
+/**
+ * Returns the values of a response header. Firefox joins them with line breaks, and Safari joins cookies with commas.
+ */
+export function responseHeaders({ response }: ArchiveEntry, header: string): string[] {
   return response.headers.flatMap(({ name, value }) =>
     name.toLowerCase() === header ? value.split(header === 'set-cookie' ? /\n|, (?=[\w.-]+=)/ : '\n') : [],
   );
 }
 
-export function isRedirect({ response: { status } }: Entry): boolean {
+export function isRedirect({ response: { status } }: ArchiveEntry): boolean {
   return status >= 300 && status !== 304;
 }
 
-/** What was recorded is text, also where it looks like a place to fill in. */
-export function requestOf(entry: Entry): RecordedRequest {
+/** Recorded text stays literal, even where it looks like a placeholder. */
+export function requestOf(entry: ArchiveEntry): RecordedRequest {
   const { method, url, headers, postData } = entry.request;
   const { pathname, search } = new URL(url);
   const kept = headers.flatMap(({ name, value }) =>
     TOKEN.test(name) && !LEFT_OUT.test(name) ? [[name.toLowerCase(), [inHeader(value)]] as const] : [],
   );
-  const needsReferer = method !== 'GET' && sent(entry, 'referer') !== undefined;
+  const needsReferer = method !== 'GET' && requestHeader(entry, 'referer') !== undefined;
   const request = { method, path: [pathname + search], headers: kept, ...(needsReferer && { needsReferer }) };
   if (postData === undefined) return request;
-  const { type, body } = bodyOf(postData, sent(entry, 'content-type'));
+  const { type, body } = bodyOf(postData, requestHeader(entry, 'content-type'));
   const others = kept.filter(([name]) => name !== 'content-type');
   const typed = type === '' ? others : [...others, ['content-type', [inHeader(type)]] as const];
   return { ...request, headers: typed, body: [body] };
 }
 
-/** A form may be there as its fields alone. */
+/** A form may be recorded only as a list of fields. */
 function bodyOf({ mimeType, text = '', params }: PostData, type = mimeType): { type: string; body: string } {
   if (text !== '' || params.length === 0) return { type, body: text };
   if (/^multipart\//i.test(type))

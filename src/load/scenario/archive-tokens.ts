@@ -2,23 +2,30 @@
  * The CSRF tokens of a recorded visit. A recorded token belongs to the recorded session, so each virtual user has to take
  * their own from where the browser took it. Pure.
  */
-import { parseCookie } from '../cookie.ts';
-import { cookieText, namedValues } from '../kept-value.ts';
-import { answered, bodyText, isHtml, requestOf, sent, type Entry } from './archive-entries.ts';
+import { parseCookie } from '../generator/cookie.ts';
+import { cookieText, namedValues } from '../generator/kept-value.ts';
+import {
+  responseHeaders,
+  bodyText,
+  isHtml,
+  requestOf,
+  requestHeader,
+  type ArchiveEntry,
+} from './archive-entries.ts';
 import type { Visit } from './archive-visit.ts';
 import type { RecordedRequest } from './recorded-scenario.ts';
 import type { KeepSource } from './scenario.ts';
-import { cookiePlace, type Place, type Template } from './template.ts';
+import { cookiePlaceholder, type Placeholder, type Template } from './template.ts';
 
 /** The fields and headers of Django, Laravel, Rails, Spring, Symfony, Phoenix, ASP.NET and others. */
 const TOKEN_NAME = /[cx]srf|authenticity_token|requestverificationtoken|(?:^|\[)_token\]?$/i;
-/** A name and a value in a form, in a multipart form, and in JSON. */
+/** These patterns match a name and a value in a form, in a multipart form, and in JSON. */
 const FIELDS = {
   form: /(?<=^|&)([^&=]+)=([^&]+)/dg,
   multipart: /; name="([^"]+)"\r\n\r\n([^\r]+)/dg,
   json: /"([^"\\]+)"\s*:\s*"([^"\\]+)"/dg,
 };
-/** Where scripts usually take these headers from, for an archive that does not show it. */
+/** The cookies that scripts usually take these headers from, for an archive that does not show it. */
 const USUAL_COOKIES: Readonly<Record<string, string>> = {
   'x-xsrf-token': 'XSRF-TOKEN',
   'x-csrftoken': 'csrftoken',
@@ -30,9 +37,9 @@ interface Token {
   readonly isHeader: boolean;
 }
 
-/** The response that has a token, and where. */
+/** The response that contains a token, and where in it. */
 interface Origin {
-  readonly entry: Entry;
+  readonly entry: ArchiveEntry;
   readonly source: KeepSource;
 }
 
@@ -45,12 +52,12 @@ export interface Replay {
   readonly unknown: readonly string[];
 }
 
-/** @param entries those of the visit, in the order of time */
-export function replayOf(visit: Visit, entries: readonly Entry[]): Replay {
-  const keeps = new Map<Entry, Record<string, KeepSource>>();
+/** @param entries the visit's entries, sorted by time */
+export function replayOf(visit: Visit, entries: readonly ArchiveEntry[]): Replay {
+  const keeps = new Map<ArchiveEntry, Record<string, KeepSource>>();
   const names = new Map<string, string>();
   const [replaced, unknown] = [new Set<string>(), new Set<string>()];
-  const keptPlace = ({ entry, source }: Origin): Place => {
+  const keptPlace = ({ entry, source }: Origin): Placeholder => {
     // A page that was loaded several times is loaded only once for its token.
     const id = JSON.stringify([entry.request.url, visit.start.indexOf(entry), source]);
     const name = names.get(id) ?? `token${names.size + 1}`;
@@ -58,8 +65,8 @@ export function replayOf(visit: Visit, entries: readonly Entry[]): Replay {
     names.set(id, name);
     return { name, ofOther: false };
   };
-  const replay = (entry: Entry): RecordedRequest =>
-    withPlaces(requestOf(entry), (token) => {
+  const replay = (entry: ArchiveEntry): RecordedRequest =>
+    withPlaceholders(requestOf(entry), (token) => {
       const earlier = entries.slice(0, entries.indexOf(entry));
       const origin = originOf(token, { entry, earlier, start: visit.start });
       (origin === undefined ? unknown : replaced).add(token.name);
@@ -77,21 +84,28 @@ export function replayOf(visit: Visit, entries: readonly Entry[]): Replay {
   return { start: keeping, steps, end, replaced: [...replaced], unknown: [...unknown] };
 }
 
-function withPlaces(request: RecordedRequest, placeOf: (token: Token) => Place | undefined): RecordedRequest {
+function withPlaceholders(
+  request: RecordedRequest,
+  placeOf: (token: Token) => Placeholder | undefined,
+): RecordedRequest {
   const headers = request.headers.map(([name, template]) => {
     const place = TOKEN_NAME.test(name) && placeOf({ name, value: textOf(template), isHeader: true });
     return [name, place ? [place] : template] as const;
   });
   if (request.body === undefined) return { ...request, headers };
   const type = textOf(request.headers.find(([name]) => name === 'content-type')?.[1] ?? []);
-  return { ...request, headers, body: bodyWithPlaces(textOf(request.body), type, placeOf) };
+  return { ...request, headers, body: bodyWithPlaceholders(textOf(request.body), type, placeOf) };
 }
 
-function bodyWithPlaces(text: string, type: string, placeOf: (token: Token) => Place | undefined): Template {
+function bodyWithPlaceholders(
+  text: string,
+  type: string,
+  placeOf: (token: Token) => Placeholder | undefined,
+): Template {
   const isForm = type.includes('urlencoded');
   const pattern = isForm ? FIELDS.form : type.includes('multipart') ? FIELDS.multipart : FIELDS.json;
   const decoded = (part = ''): string => (isForm ? (new URLSearchParams(`a=${part}`).get('a') ?? '') : part);
-  const parts: (string | Place)[] = [];
+  const parts: (string | Placeholder)[] = [];
   let done = 0;
   for (const match of text.matchAll(pattern)) {
     const name = decoded(match[1]);
@@ -109,15 +123,15 @@ function textOf(template: Template): string {
 }
 
 interface History {
-  readonly entry: Entry;
-  readonly earlier: readonly Entry[];
-  readonly start: readonly Entry[];
+  readonly entry: ArchiveEntry;
+  readonly earlier: readonly ArchiveEntry[];
+  readonly start: readonly ArchiveEntry[];
 }
 
-function originOf(token: Token, { entry, earlier, start }: History): Origin | Place | undefined {
+function originOf(token: Token, { entry, earlier, start }: History): Origin | Placeholder | undefined {
   const cookie = cookieWith(token.value, entry, earlier);
-  if (cookie !== undefined) return cookiePlace(cookie);
-  // Only these can be sent at the start without changing anything twice.
+  if (cookie !== undefined) return cookiePlaceholder(cookie);
+  // Only these requests can be sent at the start without repeating a change.
   const candidates = earlier.filter((one) => one.request.method === 'GET' || start.includes(one));
   for (const candidate of candidates.toReversed()) {
     const source = sourceIn(candidate, token.value);
@@ -127,9 +141,12 @@ function originOf(token: Token, { entry, earlier, start }: History): Origin | Pl
 }
 
 /** Archives often lack the bodies of pages that the browser has left, and Chrome's lack cookies by default. */
-function usualOrigin({ name, isHeader }: Token, candidates: readonly Entry[]): Origin | Place | undefined {
+function usualOrigin(
+  { name, isHeader }: Token,
+  candidates: readonly ArchiveEntry[],
+): Origin | Placeholder | undefined {
   const cookie = isHeader ? USUAL_COOKIES[name] : undefined;
-  if (cookie !== undefined) return cookiePlace(cookie);
+  if (cookie !== undefined) return cookiePlaceholder(cookie);
   const page = candidates.findLast((one) => isHtml(one) && one.response.status === 200);
   if (page === undefined || bodyText(page) !== '') return undefined;
   // Rails has a token for each form, but accepts that of the meta tag in all of them.
@@ -137,15 +154,19 @@ function usualOrigin({ name, isHeader }: Token, candidates: readonly Entry[]): O
   return { entry: page, source: isMeta ? { from: 'meta', name: 'csrf-token' } : { from: 'field', name } };
 }
 
-function cookieWith(value: string, entry: Entry, earlier: readonly Entry[]): string | undefined {
+function cookieWith(
+  value: string,
+  entry: ArchiveEntry,
+  earlier: readonly ArchiveEntry[],
+): string | undefined {
   const cookies = [
-    ...(sent(entry, 'cookie') ?? '').split(/; */),
-    ...earlier.flatMap((one) => answered(one, 'set-cookie')),
+    ...(requestHeader(entry, 'cookie') ?? '').split(/; */),
+    ...earlier.flatMap((one) => responseHeaders(one, 'set-cookie')),
   ];
   return cookies.map(parseCookie).find((cookie) => cookieText(cookie.value) === value)?.name;
 }
 
-function sourceIn(entry: Entry, value: string): KeepSource | undefined {
+function sourceIn(entry: ArchiveEntry, value: string): KeepSource | undefined {
   const header = entry.response.headers.find((one) => one.value === value && /^[\w-]+$/.test(one.name));
   if (header !== undefined) return { from: 'header', name: header.name };
   const body = bodyText(entry);

@@ -1,27 +1,27 @@
-/** What the entries of an archive are to a visit: the log-in, what the user did, and the log-out. Pure. */
-import { parseCookie } from '../cookie.ts';
-import { answered, isRedirect, type Entry } from './archive-entries.ts';
+/** Splits the entries of an archive into the login, the user's activity, and the logout. Pure. */
+import { parseCookie } from '../generator/cookie.ts';
+import { responseHeaders, isRedirect, type ArchiveEntry } from './archive-entries.ts';
 
 export interface Visit {
-  /** Up to the log-in, and with it; none if there is no log-in to be seen. */
-  readonly start: readonly Entry[];
-  readonly steps: readonly Entry[];
-  readonly end: readonly Entry[];
+  /** The requests up to and including the login. It is empty if no login was found. */
+  readonly start: readonly ArchiveEntry[];
+  readonly steps: readonly ArchiveEntry[];
+  readonly end: readonly ArchiveEntry[];
 }
 
 const SAFE = new Set(['GET', 'HEAD', 'OPTIONS']);
-/** Some applications give a new cookie at the log-out and clear none, and some archives have no cookies. */
+/** Logouts are also recognised by path, because some applications clear no cookie and some archives have no cookies. */
 const LOG_OUT = /\/(?:log|sign)[-_]?(?:out|off)(?:\.\w+|\/)?$/i;
 
-export function visitOf(entries: readonly Entry[]): Visit {
-  // The first: where cookies roll, each later change sets one, too.
+export function visitOf(entries: readonly ArchiveEntry[]): Visit {
+  // The first match is the login. With rolling cookies, every later change sets a cookie too.
   const at = entries.findIndex(isLogIn);
   const later = entries.slice(at + 1);
   const session = sessionCookies(entries[at], later[0]);
-  const isLogOut = (entry: Entry): boolean =>
+  const isLogOut = (entry: ArchiveEntry): boolean =>
     isNamedLogOut(entry) || cookiesOf(entry).cleared.some((name) => session.includes(name));
-  const steps: Entry[] = [];
-  // What she did while she was logged out is not what users do who are logged in.
+  const steps: ArchiveEntry[] = [];
+  // Requests made while logged out are not typical of logged-in users.
   let isOut = false;
   for (const entry of later)
     if (isLogOut(entry)) isOut = at >= 0;
@@ -34,26 +34,26 @@ export function visitOf(entries: readonly Entry[]): Visit {
   };
 }
 
-/** It changes something, and the user is another one from then on. */
-function isLogIn(entry: Entry): boolean {
+/** A login is an unsafe request whose response sets a cookie. */
+function isLogIn(entry: ArchiveEntry): boolean {
   return !SAFE.has(entry.request.method) && cookiesOf(entry).set.length > 0 && !isNamedLogOut(entry);
 }
 
-function isNamedLogOut({ request: { method, url } }: Entry): boolean {
+function isNamedLogOut({ request: { method, url } }: ArchiveEntry): boolean {
   return method !== 'OPTIONS' && LOG_OUT.test(new URL(url).pathname);
 }
 
-/** A cookie that is cleared by the page to which the log-in leads has only carried a message. */
-function sessionCookies(logIn: Entry | undefined, next: Entry | undefined): string[] {
+/** A cookie that the page after the login clears was only a flash message. */
+function sessionCookies(logIn: ArchiveEntry | undefined, next: ArchiveEntry | undefined): string[] {
   if (logIn === undefined) return [];
   const isLedTo = next?.request.method === 'GET' && isRedirect(logIn);
   const messages = isLedTo ? cookiesOf(next).cleared : [];
   return cookiesOf(logIn).set.filter((name) => !messages.includes(name));
 }
 
-/** Names, by the last word of the answer on each: one that is cleared and set again is set. */
-function cookiesOf(entry: Entry): { readonly set: string[]; readonly cleared: string[] } {
-  const cookies = answered(entry, 'set-cookie').map(parseCookie);
+/** Returns the cookie names by their last Set-Cookie header, so one that is cleared and set again counts as set. */
+function cookiesOf(entry: ArchiveEntry): { readonly set: string[]; readonly cleared: string[] } {
+  const cookies = responseHeaders(entry, 'set-cookie').map(parseCookie);
   const values = new Map(cookies.map(({ name, value }) => [name, value]));
   const names = [...values.keys()];
   return {

@@ -1,4 +1,4 @@
-/** What is asked when nobody has written a scenario: what the application's own file says that it answers. Pure. */
+/** Guesses a scenario from the routes and smoke tests in `holdfast.yaml`, for applications that have none. Pure. */
 import type { App, Service, UserKey } from '../../app/model.ts';
 import { requestName } from './request-name.ts';
 import type { Headers, Scenario, Step, Users } from './scenario.ts';
@@ -6,10 +6,10 @@ import { parseTemplate, type Template } from './template.ts';
 
 const TARGET = { within: 200, share: 99, errors: 1 };
 const USERS: Users = { count: 100_000, think: 5_000, data: {}, choices: {}, add: [], remove: [] };
-/** How users of services with sessions are called. */
+/** The routing key of a virtual user. */
 const NAME = 'capacity-${user}';
 
-/** GET of each route, and of what the smoke requests get; each user with the key by which the router knows her. */
+/** Returns a GET of each route and of each smoke test. Each user sends the key that the router identifies users by. */
 export function defaultScenario(app: App): Scenario {
   const pages = app.smoke.filter(({ method, status }) => method === 'GET' && status < 400);
   const byPath = [
@@ -29,7 +29,7 @@ export function defaultScenario(app: App): Scenario {
   return chosen([...new Map<string, Step>(byPath).values()]);
 }
 
-/** The scenario of these steps only. */
+/** Returns a scenario with only these steps. */
 export function chosen(steps: readonly Step[]): Scenario {
   const source = [...new Set(steps.map(({ name }) => name))].join(', ');
   return { source, target: TARGET, users: USERS, headers: [], start: [], steps, end: [] };

@@ -1,4 +1,4 @@
-/** The scenario file of an application, or requests that were recorded. */
+/** Finds and loads an application's scenario file or recording. */
 import { access, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { UserError } from '../../base/errors.ts';
@@ -16,8 +16,8 @@ export interface ScenarioChoice {
 }
 
 /**
- * The file that is named, or `capacity.yaml` beside `holdfast.yaml`; undefined when there is neither.
- * Throws a `UserError` if it cannot be read, a `FileError` if it cannot be used.
+ * Loads the named file, or `capacity.yaml` next to `holdfast.yaml`. Returns undefined when there is neither.
+ * @throws UserError when it cannot be read, or FileError when it is invalid
  */
 export async function findScenario(
   { scenario: named, recordedHost = [] }: ScenarioChoice,

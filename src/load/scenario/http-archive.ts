@@ -1,7 +1,14 @@
-/** The requests that a browser or a proxy has recorded in an HTTP Archive (HAR 1.2). Pure. */
+/** Converts an HTTP Archive (HAR 1.2) from a browser or a proxy to a recording. Pure. */
 import { UserError } from '../../base/errors.ts';
 import { counted, listed, printable } from '../../base/format.ts';
-import { answered, entriesOf, isHtml, isRedirect, sent, type Entry } from './archive-entries.ts';
+import {
+  responseHeaders,
+  entriesOf,
+  isHtml,
+  isRedirect,
+  requestHeader,
+  type ArchiveEntry,
+} from './archive-entries.ts';
 import { isHttp, reasonToLeaveOut } from './archive-filter.ts';
 import { replayOf, type Replay } from './archive-tokens.ts';
 import { visitOf, type Visit } from './archive-visit.ts';
@@ -9,12 +16,12 @@ import { byFrequency, leftOutText, summarize, type Reason } from './left-out.ts'
 import { isApiHost, isChosen, isSameHost, STATIC_FILE } from './recorded-hosts.ts';
 import type { Recording } from './recorded-scenario.ts';
 
-/** A user thinks for 10 ms to an hour. */
+/** The think time is clamped to between 10 ms and an hour. */
 const THINK = { least: 10, most: 3_600_000 };
 
 /**
- * @param file as messages name it
- * @param chosen the hosts whose requests count; without any, the host of the first page and its API
+ * @param file the file's name for messages
+ * @param chosen the hosts to replay; the default is the first page's host and its API
  * @throws UserError when no request is left
  */
 export function readArchive(text: string, file: string, chosen: readonly string[] = []): Recording {
@@ -53,13 +60,13 @@ export function readArchive(text: string, file: string, chosen: readonly string[
   return { start: withLogInStatus(start, visit), steps, end, note, summary, ...thinkOf(entries) };
 }
 
-function thinkOf(entries: readonly Entry[]): Pick<Recording, 'think'> {
+function thinkOf(entries: readonly ArchiveEntry[]): Pick<Recording, 'think'> {
   const timeOf = (at: number): number => entries.at(at)?.at ?? NaN;
   const pause = (timeOf(-1) - timeOf(0)) / (entries.length - 1);
   return Number.isNaN(pause) ? {} : { think: Math.round(Math.min(THINK.most, Math.max(THINK.least, pause))) };
 }
 
-/** Whoever recorded only the log-in wants to know how many can log in. */
+/** A recording of only the login is taken as a test of how many users can log in. */
 function withSteps(visit: Visit): Visit {
   if (visit.steps.length > 0) return visit;
   return { ...visit, steps: visit.start.length > 0 ? visit.start : visit.end };
@@ -74,12 +81,12 @@ function withLogInStatus(start: Replay['start'], visit: Visit): Replay['start'] 
   );
 }
 
-function logInNotes({ start, steps }: Visit, entries: readonly Entry[]): string[] {
+function logInNotes({ start, steps }: Visit, entries: readonly ArchiveEntry[]): string[] {
   const changes = steps.filter(({ request }) => request.method === 'POST').length;
-  const hasCookies = entries.some((entry) => answered(entry, 'set-cookie').length > 0);
+  const hasCookies = entries.some((entry) => responseHeaders(entry, 'set-cookie').length > 0);
   if (start.length > 0 || changes === 0 || hasCookies) return [];
   return [
-    `No answer in it sets a cookie, so no log-in is seen, and users repeat ${counted(changes, 'POST')}. ` +
+    `No response in it sets a cookie, so no login was found, and users repeat ${counted(changes, 'POST')}. ` +
       'If you logged in, save the HAR "with sensitive data", or write a scenario.',
   ];
 }
@@ -93,7 +100,10 @@ function tokenNotes({ replaced, unknown }: Replay): string[] {
   ].flatMap((note) => (note ? printable(note) : []));
 }
 
-function ownRequests(all: readonly Entry[], chosen: readonly string[]): (entry: Entry) => boolean {
+function ownRequests(
+  all: readonly ArchiveEntry[],
+  chosen: readonly string[],
+): (entry: ArchiveEntry) => boolean {
   if (chosen.length > 0) return (entry) => isChosen(hostOf(entry), chosen);
   // A page that came from the cache still says where the application is.
   const main = mainHost(all.filter((entry) => isHttp(entry) && isSuccess(entry)));
@@ -102,19 +112,20 @@ function ownRequests(all: readonly Entry[], chosen: readonly string[]): (entry: 
     if (host === main) return true;
     // A redirect between the names with and without www says nothing about the application.
     if (isSameHost(host, main)) return !isRedirect(entry);
-    return isApiHost(host, main) && isCall(entry) && sent(entry, 'sec-fetch-site') !== 'cross-site';
+    return isApiHost(host, main) && isCall(entry) && requestHeader(entry, 'sec-fetch-site') !== 'cross-site';
   };
 }
 
-function isSuccess({ response: { status } }: Entry): boolean {
+function isSuccess({ response: { status } }: ArchiveEntry): boolean {
   return status >= 200 && status < 400;
 }
 
 /**
- * Pages also load fonts and figures from elsewhere. So it is the host of the first document, unless that only leads
- * to another. A recording that began on an open page has none: then it is the host that is asked most for other things than files.
+ * Finds the application's host among those of fonts, images and trackers. It is the host of the first document, unless
+ * that only redirects. A recording that began on an open page has no document, and then it is the host with the most
+ * requests other than static files.
  */
-function mainHost(entries: readonly Entry[]): string {
+function mainHost(entries: readonly ArchiveEntry[]): string {
   const answering = new Set(entries.filter((entry) => !isRedirect(entry)).map(hostOf));
   const first = entries.find((entry) => isDocument(entry) && answering.has(hostOf(entry)));
   if (first !== undefined) return hostOf(first);
@@ -122,18 +133,18 @@ function mainHost(entries: readonly Entry[]): string {
   return byFrequency((calls.length > 0 ? calls : entries).map((entry) => ({ host: hostOf(entry) })))[0] ?? '';
 }
 
-function isCall({ request }: Entry): boolean {
+function isCall({ request }: ArchiveEntry): boolean {
   return !STATIC_FILE.test(new URL(request.url).pathname);
 }
 
-/** The browser says so where it knows it: frames and counters of visits are HTML, too. */
-function isDocument(entry: Entry): boolean {
-  const destination = sent(entry, 'sec-fetch-dest');
+/** Frames and trackers are HTML too, so the browser's Sec-Fetch-Dest header is preferred. */
+function isDocument(entry: ArchiveEntry): boolean {
+  const destination = requestHeader(entry, 'sec-fetch-dest');
   return destination === undefined
     ? entry.request.method === 'GET' && isHtml(entry)
     : destination === 'document';
 }
 
-function hostOf({ request }: Entry): string {
+function hostOf({ request }: ArchiveEntry): string {
   return new URL(request.url).host;
 }

@@ -1,4 +1,4 @@
-/** Which requests of a recording are not replayed, and why. Pure. */
+/** Summarises which requests of a recording are not replayed, and why. Pure. */
 import { listed, printable } from '../../base/format.ts';
 
 /** The keys appear in `--json`. Each text follows a number. */

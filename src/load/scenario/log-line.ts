@@ -1,4 +1,4 @@
-/** One line of an access log, in any of the formats that are known. Pure. */
+/** Parses one line of an access log, in any of the supported formats. Pure. */
 import { valueAt } from '../../base/raw-value.ts';
 
 export interface LoggedRequest {
@@ -10,7 +10,7 @@ export interface LoggedRequest {
   readonly host?: string | undefined;
   readonly durationMs?: number | undefined;
   readonly contentType?: string | undefined;
-  /** The proxy has answered without asking a server. */
+  /** The proxy responded by itself, without contacting a server. */
   readonly isLocal?: boolean;
 }
 
@@ -24,7 +24,7 @@ const HAPROXY = new RegExp(
   String.raw`/(?<server>[^\s/]+) (?:-?\d+/){4}\+?(?<ms>\d+) (?<status>-?\d+) .*? "${REQUEST}"`,
 );
 
-/** Undefined if it names no request with its status. */
+/** Returns undefined when the line has no request with a status. */
 export function parseLogLine(line: string): LoggedRequest | undefined {
   return fromJson(line) ?? fromText(line);
 }

@@ -1,10 +1,10 @@
-/** The text of a scenario file becomes a scenario, or all that is wrong with it, each with its place. Pure. */
+/** Parses a scenario file, or reports all of its problems with their positions. Pure. */
 import { z } from 'zod';
 import { keysIn } from '../../app/json-schema.ts';
 import { parseFile, type Judged } from '../../app/parse-file.ts';
 import { valueAt } from '../../base/raw-value.ts';
 import { schemaFindings, type FileKind } from '../../app/schema-findings.ts';
-import { unknownPlaces } from './known-places.ts';
+import { unknownPlaceholders } from './known-placeholders.ts';
 import { requestName } from './request-name.ts';
 import { keepPlaces, scenarioSchema, type ScenarioFile } from './scenario-schema.ts';
 import type { Headers, KeepSource, Scenario, Step, UserRequest } from './scenario.ts';
@@ -13,10 +13,13 @@ import { parseTemplate, type Template } from './template.ts';
 
 type RequestInFile = ScenarioFile['start'][number];
 
-/** Below them stand passwords of users and tokens, mostly made up, but not always. */
+/** Values below these keys may be passwords or tokens. They are usually made up, but not always. */
 const SECRET_KEYS = new Set(['headers', 'body', 'form', 'data', 'choices', 'add', 'remove']);
 
-/** @param file is used in messages and reports. Throws a `FileError` with every problem, in the order of the file */
+/**
+ * @param file the file's name for messages and reports
+ * @throws FileError with every problem, in file order
+ */
 export function parseScenario(text: string, file: string): Scenario {
   return parseFile(text, file, (data) => judge(data, file));
 }
@@ -40,7 +43,7 @@ function judge(data: unknown, file: string): Judged<Scenario> {
   const result = scenarioSchema.safeParse(data);
   const findings = [
     ...(result.success ? [] : schemaFindings(result.error.issues, data, kindOf(data))),
-    ...unknownPlaces(data),
+    ...unknownPlaceholders(data),
   ];
   if (!result.success || findings.length > 0) return { findings };
   const value = toScenario(result.data, file);
@@ -87,7 +90,7 @@ function toRequest({ method, path, headers, body, form, status, keep }: RequestI
   };
 }
 
-/** The text is encoded here, and the value of each place when it is filled in. */
+/** The literal text is encoded here, and each placeholder's value when it is filled in. */
 function toForm(form: Readonly<Record<string, string>>): Template {
   const encoded = (text: string): string => encodeURIComponent(text.toWellFormed());
   return Object.entries(form).flatMap(([name, value], at) => [

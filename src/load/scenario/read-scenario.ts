@@ -1,4 +1,4 @@
-/** What a file is: a scenario that somebody wrote, or requests that were recorded. Pure. */
+/** Detects whether a file is a written scenario, an HTTP Archive or an access log, and parses it. Pure. */
 import { UserError } from '../../base/errors.ts';
 import { fileText } from '../../base/file-text.ts';
 import { looksLikeLog, readAccessLog } from './access-log.ts';
@@ -16,12 +16,12 @@ const ENDINGS = [
   [/\.har$/i, 'archive'],
   [/\.log(\.\d+)?$/i, 'log'],
 ] as const;
-/** Recordings hold the answers, too; bytes. */
+/** The size limits in bytes. Recordings are large because they include the responses. */
 const MOST_BYTES = { written: 1_000_000, archive: 256 * 1_048_576, log: 256 * 1_048_576 };
-/** So much of its beginning says what a file is. */
+/** This many bytes are inspected to detect the kind of file. */
 const BEGINNING = 65_536;
 
-/** How files begin that hold their text in another form, and what to do with them. */
+/** The magic numbers of compressed and wrongly encoded files, each with advice. */
 const PACKED = [
   [/^1f8b/, 'is compressed. Unpack it with gunzip'],
   [/^504b0304/, 'is a ZIP file. Unpack it with unzip'],
@@ -34,9 +34,9 @@ const PACKED = [
 ] as const;
 
 /**
- * @param file as messages and reports name it
- * @param hosts of a recording, those whose requests are replayed
- * @throws UserError or FileError if it cannot be used
+ * @param file the file's name for messages and reports
+ * @param hosts for a recording, the hosts to replay
+ * @throws UserError or FileError when it cannot be used
  */
 export function readScenario(content: Buffer, file: string, hosts: readonly string[] = []): Scenario {
   requireUnpacked(content, file);
@@ -57,14 +57,14 @@ function requireUnpacked(content: Buffer, file: string): void {
   if (packed !== undefined) throw new UserError(`${file} ${packed}, and name what comes out.`);
 }
 
-/** Logs have many names: `access_log`, `access.log-20260101`. */
+/** Detects the kind by content, because logs have names such as `access_log` and `access.log-20260101`. */
 function kindOf(content: Buffer): Kind {
   const beginning = lenientText(content.subarray(0, BEGINNING));
   if (/^\s*\{\s*"log"\s*:\s*\{/.test(beginning)) return 'archive';
   return looksLikeLog(beginning) ? 'log' : 'written';
 }
 
-/** A log holds whatever bytes its clients have sent. */
+/** A log contains whatever bytes its clients have sent, so invalid ones are replaced. */
 function lenientText(content: Buffer): string {
   return fileText(content) ?? content.toString('utf8');
 }

@@ -1,4 +1,4 @@
-/** Which hosts of a recording belong to the application. Pure. */
+/** Decides which hosts of a recording belong to the application. Pure. */
 
 /** A name such as `api.shop.example`, `api-v2.shop.example` or `shop-api.example.org`. */
 const API_LABEL = /(?:^|[.-])(?:api|graphql|backend)\d*[.-]/;

@@ -1,4 +1,4 @@
-/** A scenario of requests that were recorded. Pure. */
+/** Builds a scenario from recorded requests. Pure. */
 import { leftOutText, type RecordingSummary } from './left-out.ts';
 import { requestName } from './request-name.ts';
 import { sampledSteps } from './sampled-steps.ts';
@@ -7,26 +7,26 @@ import type { Scenario, Step, UserRequest } from './scenario.ts';
 export type RecordedRequest = Omit<UserRequest, 'keep'> & Partial<Pick<UserRequest, 'keep'>>;
 
 export interface Recording {
-  /** What each user sends once. */
+  /** The requests that each user sends once at the start. */
   readonly start: readonly RecordedRequest[];
-  /** What users send again and again, as often as it was recorded. */
+  /** The requests that users repeat, weighted by how often they were recorded. */
   readonly steps: readonly RecordedRequest[];
-  /** What each user sends at the end. */
+  /** The requests that each user sends at the end. */
   readonly end?: readonly RecordedRequest[];
-  /** How it was understood, for people. */
+  /** Explains to the user how the recording was interpreted. */
   readonly note: string;
   readonly summary: RecordingSummary;
-  /** Between two requests of a user, on average, if that is known; ms. */
+  /** The average think time between two requests, if it is known, in ms. */
   readonly think?: number;
 }
 
 const TARGET = { within: 200, share: 99, errors: 1 };
 const USERS = { count: 100_000, data: {}, choices: {}, add: [], remove: [] };
 const THINK = 5_000;
-/** So many stand for all: a scenario has to fit into a Secret of a cluster. */
+/** A larger recording is sampled down to this many steps, because a scenario must fit into a Kubernetes Secret. */
 const MOST_STEPS = 100;
 
-/** @param source as reports name it */
+/** @param source the recording's name for reports */
 export function recordedScenario(recording: Recording, source: string): Scenario {
   const { start, steps, end = [], note, summary, think = THINK } = recording;
   const counted = new Map<string, Step>();

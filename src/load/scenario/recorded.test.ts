@@ -173,7 +173,7 @@ test('a log-out that gives a new cookie is no log-in, and no step', () => {
 test('of an archive without cookies it is told that no log-in is seen', () => {
   assert.match(
     visit('POST /login', 'GET /').note ?? '',
-    /: 0 sent once, 2 repeated, .*\nNo answer in it sets a cookie, .* repeat 1 POST\. .*"with sensitive data"/,
+    /: 0 sent once, 2 repeated, .*\nNo response in it sets a cookie, .* repeat 1 POST\. .*"with sensitive data"/,
   );
   assert.doesNotMatch(visit('GET /').note ?? '', /cookie/);
 });
@@ -217,7 +217,7 @@ test('a recorded header stays one line', () => {
 test('a file without such requests is refused with what to do', () => {
   assert.throws(
     () => readArchive('steps: []', 'a.har'),
-    /a\.har is no HTTP Archive: it is not JSON\. Save the requests as HAR/,
+    /a\.har is not an HTTP Archive: it is not JSON\. Save the requests as HAR/,
   );
   assert.throws(() => readArchive('{"log":{}}', 'a.har'), /log\.entries is missing/);
   assert.throws(() => readArchive(archive(), 'a.har'), /no request that was answered/);

@@ -1,14 +1,14 @@
-/** What a request is called in messages and reports. Pure. */
+/** Names requests for messages and reports. Pure. */
 import type { UserRequest } from './scenario.ts';
-import type { Place } from './template.ts';
+import type { Placeholder } from './template.ts';
 
-/** Without the query, which may hold a secret. */
+/** The query is left out, because it may contain a secret. */
 export function requestName({ method, path }: Pick<UserRequest, 'method' | 'path'>): string {
-  const written = path.map((part) => (typeof part === 'string' ? part : placeName(part))).join('');
+  const written = path.map((part) => (typeof part === 'string' ? part : placeholderName(part))).join('');
   return `${method} ${written.split('?')[0] ?? ''}`;
 }
 
-/** As the scenario writes it. */
-export function placeName({ name, ofOther }: Place): string {
+/** Returns a placeholder as it is written in a scenario. */
+export function placeholderName({ name, ofOther }: Placeholder): string {
   return `\${${ofOther ? 'other.' : ''}${name}}`;
 }

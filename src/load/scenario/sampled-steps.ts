@@ -1,7 +1,10 @@
-/** A few steps that stand for many, so that each kind of request keeps its share. Pure, and the same each time. */
+/** Samples many steps down to a few, so that each kind of request keeps its share. Pure and deterministic. */
 import type { Step } from './scenario.ts';
 
-/** The most frequent first. A step that has a share of 1 in `most` keeps its weight; rarer ones are sampled. */
+/**
+ * Returns the steps, most frequent first. A step with a share of at least 1 in `most` keeps its weight, and rarer ones
+ * are sampled.
+ */
 export function sampledSteps(steps: readonly Step[], most: number): Step[] {
   const least = steps.length <= most ? 0 : weightOf(steps) / most;
   const frequent = steps.filter(({ weight }) => weight >= least);
@@ -9,7 +12,10 @@ export function sampledSteps(steps: readonly Step[], most: number): Step[] {
   return [...frequent, ...sample(rare, most - frequent.length)].toSorted((a, b) => b.weight - a.weight);
 }
 
-/** Systematic sampling: at even distances through the weights. In the order of names, similar pages lie together. */
+/**
+ * Uses systematic sampling at even intervals through the weights. Sorting by name puts similar pages next to each
+ * other.
+ */
 function sample(steps: readonly Step[], count: number): Step[] {
   const distance = weightOf(steps) / count;
   const pointsUpTo = (weight: number): number => Math.round(weight / distance);

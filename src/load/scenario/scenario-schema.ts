@@ -1,4 +1,4 @@
-/** The schema of a scenario file, in the terms of that of `holdfast.yaml`: every `error` completes "expected ...". */
+/** The schema of a scenario file. As in the schema of `holdfast.yaml`, every `error` completes "expected ...". */
 import { z } from 'zod';
 import {
   duration,

@@ -1,10 +1,10 @@
-/** A percentage of a target. Unlike those of `holdfast.yaml` it may have a fraction: goals are written as 99.9%. */
+/** The schema of a percentage in a target. Unlike in `holdfast.yaml` it may have a fraction, as in 99.9%. */
 import { z } from 'zod';
 import type { QuantitySchema } from '../../app/schema-terms.ts';
 
 const PATTERN = /^[0-9]{1,3}(\.[0-9]{1,3})?%$/;
 
-/** From `least` to 100, a number once parsed. */
+/** Accepts `least` to 100, and parses to a number. */
 export function share(least: number, example: string): QuantitySchema {
   const error = `a percentage from ${least}% to 100% with at most three decimals, such as ${example}`;
   const isRight = (text: string): boolean =>

@@ -1,14 +1,14 @@
-/** Steps that no user would ever take, since they wait for each other or for themselves. Pure. */
+/** Finds steps that no user could ever take, because they depend on values that only they or each other keep. Pure. */
 import type { Finding } from '../../app/finding.ts';
-import { placesOf, type Scenario, type UserRequest } from './scenario.ts';
-import { GIVEN_NAMES, type Place } from './template.ts';
+import { placeholdersOf, type Scenario, type UserRequest } from './scenario.ts';
+import { GIVEN_NAMES, type Placeholder } from './template.ts';
 
 export function stuckSteps({ users, start, steps }: Scenario): Finding[] {
   const kept = ({ keep }: UserRequest): string[] => Object.keys(keep);
   const given = [...GIVEN_NAMES, ...Object.keys(users.data), ...Object.keys(users.choices)];
   const known = new Set([...given, ...start.flatMap(kept)]);
-  const lacking = (step: UserRequest): Place | undefined =>
-    placesOf(step).find(({ name }) => !known.has(name));
+  const lacking = (step: UserRequest): Placeholder | undefined =>
+    placeholdersOf(step).find(({ name }) => !known.has(name));
   for (let before = 0; before < known.size;) {
     before = known.size;
     for (const name of steps.filter((step) => lacking(step) === undefined).flatMap(kept)) known.add(name);

@@ -1,35 +1,38 @@
-/** Texts with places such as `${email}` that each request fills in. Pure. */
+/** Templates with placeholders such as `${email}`, which are filled in for each request. Pure. */
 
-/** Texts and, between them, the places. */
-export type Template = readonly (string | Place)[];
+/** Literal texts and the placeholders between them. */
+export type Template = readonly (string | Placeholder)[];
 
-export interface Place {
+export interface Placeholder {
   readonly name: string;
-  /** Of another user, chosen by chance: `${other.email}`. */
+  /** The value is that of another, random user, as in `${other.email}`. */
   readonly ofOther: boolean;
 }
 
 const COOKIE = 'cookie:';
 
-/** Stands for the current value of one of the user's cookies. No name in a scenario file has a colon. */
-export function cookiePlace(cookie: string): Place {
+/**
+ * Returns a placeholder for the current value of a cookie. It cannot clash, because no name in a scenario file has a
+ * colon.
+ */
+export function cookiePlaceholder(cookie: string): Placeholder {
   return { name: `${COOKIE}${cookie}`, ofOther: false };
 }
 
-/** The cookie that a place stands for, if any. */
-export function cookieAt({ name }: Place): string | undefined {
+/** Returns the cookie that a placeholder stands for, if any. */
+export function cookieAt({ name }: Placeholder): string | undefined {
   return name.startsWith(COOKIE) ? name.slice(COOKIE.length) : undefined;
 }
 
-/** What every scenario knows: the number of the user, from 1, and a number that no other request has. */
+/** The built-in placeholders: the user's number, from 1, and a value that is unique to the request. */
 export const GIVEN_NAMES = ['user', 'unique'] as const;
 
-const PLACE = /\$\{(other\.)?([A-Za-z_][A-Za-z0-9_]*)\}/g;
+const PLACEHOLDER = /\$\{(other\.)?([A-Za-z_][A-Za-z0-9_]*)\}/g;
 
 export function parseTemplate(text: string): Template {
-  const parts: (string | Place)[] = [];
+  const parts: (string | Placeholder)[] = [];
   let end = 0;
-  for (const { 0: whole, 1: other, 2: name = '', index } of text.matchAll(PLACE)) {
+  for (const { 0: whole, 1: other, 2: name = '', index } of text.matchAll(PLACEHOLDER)) {
     if (index > end) parts.push(text.slice(end, index));
     parts.push({ name, ofOther: other !== undefined });
     end = index + whole.length;
@@ -38,17 +41,17 @@ export function parseTemplate(text: string): Template {
   return parts;
 }
 
-export function placesIn(template: Template): Place[] {
-  return template.filter((part): part is Place => typeof part !== 'string');
+export function placeholdersIn(template: Template): Placeholder[] {
+  return template.filter((part): part is Placeholder => typeof part !== 'string');
 }
 
-/** What stands at a place; undefined while it is not known. */
-export type Lookup = (place: Place) => string | undefined;
+/** Returns a placeholder's value, or undefined while it is unknown. */
+export type Lookup = (place: Placeholder) => string | undefined;
 
-/** How a value is written where it stands, so that it stays one value. */
+/** Escapes a value for its context, so that it stays a single value. */
 export type Escape = (value: string) => string;
 
-/** The text; undefined when something in it is not known yet. */
+/** Fills in a template. Returns undefined when a value is not known yet. */
 export function filled(template: Template, lookup: Lookup, escape: Escape): string | undefined {
   let text = '';
   for (const part of template) {
@@ -60,10 +63,10 @@ export function filled(template: Template, lookup: Lookup, escape: Escape): stri
 }
 
 export const inPath: Escape = encodeURIComponent;
-/** A header has one line. */
+/** A header value must stay on one line. */
 export const inHeader: Escape = (value) => value.replaceAll(/[\r\n\0]/g, ' ');
 
-/** By the type of the body. */
+/** Returns the escaping for a body of this content type. */
 export function inBody(contentType: string): Escape {
   if (/[/+]json\b/i.test(contentType)) return (value) => JSON.stringify(value).slice(1, -1);
   return contentType.includes('x-www-form-urlencoded') ? encodeURIComponent : (value) => value;

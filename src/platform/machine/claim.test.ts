@@ -10,7 +10,7 @@ import { UserError } from '../../base/errors.ts';
 import { claimStateFolder } from './claim.ts';
 import { openLog } from './log-file.ts';
 import { endOrphans, findOrphans } from './orphans.ts';
-import { identify, isAlive, MARK } from '../../base/process-identity.ts';
+import { identify, isAlive, TAG_VARIABLE } from '../../base/process-identity.ts';
 import { writeRecord } from './process-record.ts';
 import { generatedSecret } from './secret-store.ts';
 import { stateFolder, type StateFolder } from './state-folder.ts';
@@ -37,7 +37,7 @@ async function running(t: TestContext, id = 'web-1'): Promise<Running> {
   const child = spawn('sleep', ['60'], {
     cwd: folder,
     detached: true,
-    env: { ...process.env, [MARK]: mark },
+    env: { ...process.env, [TAG_VARIABLE]: mark },
     stdio: ['ignore', log.fd, log.fd],
   });
   await once(child, 'spawn');

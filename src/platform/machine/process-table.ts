@@ -10,7 +10,13 @@ import { failuresAfter } from '../../base/backoff.ts';
 import { errorCode } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { openLog } from './log-file.ts';
-import { findMarked, identify, isAlive, MARK, type ProcessIdentity } from '../../base/process-identity.ts';
+import {
+  findMarked,
+  identify,
+  isAlive,
+  TAG_VARIABLE,
+  type ProcessIdentity,
+} from '../../base/process-identity.ts';
 import { readRecords, removeRecord, writeRecord, type ProcessRecord } from './process-record.ts';
 import { CLEAN_EXIT, describeExit } from './worker-exit.ts';
 
@@ -103,7 +109,7 @@ export class ProcessTable {
     try {
       const child = spawn(command.program, command.args, {
         cwd: command.cwd,
-        env: { ...command.env, [MARK]: mark },
+        env: { ...command.env, [TAG_VARIABLE]: mark },
         detached: true,
         stdio: ['ignore', log.fd, log.fd],
       });

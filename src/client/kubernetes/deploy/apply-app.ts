@@ -106,10 +106,9 @@ function toUserError(error: KubeApiError, { namespace }: AppRef): Error {
   const { code, message, details } = error;
   if (code === 409) return conflict(error);
   if (code === 404 && details?.kind === 'namespaces')
-    return new UserError(
-      `there is no namespace "${namespace}"; make it, or let it be made with --create-namespace`,
-      { cause: error },
-    );
+    return new UserError(`there is no namespace "${namespace}"; create it, or add --create-namespace`, {
+      cause: error,
+    });
   return code === 400 || code === 422 ? new UserError(message, { cause: error }) : error;
 }
 
@@ -123,8 +122,8 @@ function conflict(error: KubeApiError): UserError {
 function overruled(managers: readonly string[], fields: readonly string[], cause?: Error): UserError {
   const some = fields.slice(0, 5).join(', ');
   return new UserError(
-    `${managers.join(' and ') || 'somebody else'} has set ${some}${fields.length > 5 ? ' and more' : ''} otherwise than the file.\n` +
-      'Change it there, or overrule it with --force; `holdfast diff` shows all of it.',
+    `${managers.join(' and ') || 'somebody else'} has set ${some}${fields.length > 5 ? ' and more' : ''} differently from the file.\n` +
+      'Change it there, or override it with --force; `holdfast diff` shows all of it.',
     { cause },
   );
 }

@@ -52,7 +52,7 @@ export function rollbackBlocker(
   if (contract('state') !== 'applied') return undefined;
   const files = contract('files');
   return (
-    `${Array.isArray(files) ? files.join(', ') : 'its contract'} is applied, so what was ready before can't work any more. ` +
-    'Give it back in a new migration, or go on with a release that corrects what is in force'
+    `${Array.isArray(files) ? files.join(', ') : 'its contract'} is applied, so the previous release can no longer work. ` +
+    'Restore it in a new migration, or roll forward with a release that fixes the active version'
   );
 }

@@ -53,7 +53,7 @@ async function attempt(name: string, check: Check, input: CheckInput): Promise<F
     return await check(input);
   } catch (error) {
     if (!isForbidden(error)) throw error;
-    return { check: name, ok: true, found: 'not known: your rights do not allow to look' };
+    return { check: name, ok: true, found: 'not known: you lack the permission to check' };
   }
 }
 
@@ -82,10 +82,10 @@ async function checkDefinition({ client }: CheckInput): Promise<Finding> {
   const { name } = wanted.metadata;
   const live = await client.get<KubeObject>(RESOURCE_TYPES.CustomResourceDefinition, { name });
   const check = 'definition';
-  if (live === undefined) return { check, ok: false, found: 'the cluster knows no Apps', remedy: INSTALL };
+  if (live === undefined) return { check, ok: false, found: 'the App CRD is not installed', remedy: INSTALL };
   const difference = differenceOf(valueAt(wanted, 'spec', 'versions'), valueAt(live, 'spec', 'versions'));
   if (difference === undefined) return { check, ok: true, found: name };
-  const found = `${name} is of another version of Holdfast than this program (${difference})`;
+  const found = `${name} is from another version of Holdfast than this program (${difference})`;
   return { check, ok: false, found, remedy: INSTALL };
 }
 
@@ -128,7 +128,7 @@ function isOutOfService({ spec }: KubeObject & { readonly spec?: unknown }): boo
 }
 
 function takeTaintOff(node: string): string {
-  return `${node} is back, but takes no pods until you say so: kubectl taint nodes ${node} ${OUT_OF_SERVICE}-`;
+  return `${node} is back, but takes no pods until its taint is removed: kubectl taint nodes ${node} ${OUT_OF_SERVICE}-`;
 }
 
 async function checkNodes({ client }: CheckInput): Promise<Finding> {

@@ -1,23 +1,30 @@
-/** Users who do what they do until somebody says that it is enough. Requests become due by the clock, as in a stage. */
-import { machineTime, type Asked } from './asked.ts';
+/**
+ * Continuous load for drills, which runs until it is stopped and records every request. Requests are scheduled by the
+ * clock, as in a stage.
+ */
+import { machineTime, type RequestRecord } from '../request-record.ts';
 import type { UserGroup } from './user-group.ts';
 
-export interface Going {
-  /** Each request, once the last one is answered. */
-  readonly history: Promise<readonly Asked[]>;
-  /** Nothing more becomes due. */
+export interface ContinuousLoad {
+  /** Resolves with all requests once the last one has finished. */
+  readonly history: Promise<readonly RequestRecord[]>;
+  /** Stops scheduling requests. */
   end(): void;
 }
 
-export function goOn(group: UserGroup, users: number): Going {
+export function startContinuousLoad(group: UserGroup, users: number): ContinuousLoad {
   const over = new AbortController();
   return { history: historyOf(group, users, over.signal), end: () => over.abort() };
 }
 
-async function historyOf(group: UserGroup, users: number, over: AbortSignal): Promise<readonly Asked[]> {
+async function historyOf(
+  group: UserGroup,
+  users: number,
+  over: AbortSignal,
+): Promise<readonly RequestRecord[]> {
   const { think } = group.scenario.users;
   const gap = think / Math.max(1, group.shareOf(users));
-  const history: Asked[] = [];
+  const history: RequestRecord[] = [];
   const underWay = new Set<Promise<void>>();
   for (let due = machineTime() + gap; !over.aborted; due += gap) {
     await until(due, over);

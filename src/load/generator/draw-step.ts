@@ -1,13 +1,17 @@
-/** Which step a user takes next. Pure. */
-import type { Step } from './scenario/scenario.ts';
+/** Picks a virtual user's next step. Pure. */
+import type { Step } from '../scenario/scenario.ts';
 
-/** By weight, among those that she can take; among all if there is none, so that she fails and it is told. */
+/**
+ * Draws by weight among the steps that the user can take. If there is none, it draws among all, so that the failure is
+ * reported.
+ */
 export function drawStep(
   steps: readonly Step[],
   canTake: (step: Step) => boolean,
   random: () => number,
 ): Step {
-  // Mostly she can, and the others need not be looked at. The odds are the same as with one draw.
+  // The first draw usually works, which saves checking every step. The odds are the same as with a single filtered
+  // draw.
   const first = byWeight(steps, random());
   if (canTake(first)) return first;
   const possible = steps.filter(canTake);

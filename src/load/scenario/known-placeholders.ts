@@ -1,20 +1,20 @@
-/** Whether each `${name}` in a scenario file is something that the scenario knows. Pure. */
+/** Checks that every `${name}` placeholder in a scenario file is defined. Pure. */
 import type { Finding } from '../../app/finding.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import { entriesOf, keysOf, valueAt } from '../../base/raw-value.ts';
-import { GIVEN_NAMES, parseTemplate, placesIn } from './template.ts';
+import { GIVEN_NAMES, parseTemplate, placeholdersIn } from './template.ts';
 
-/** What is between the braces of a place that nobody would fill in. */
-const NO_PLACE = /\$\{(?!(other\.)?[A-Za-z_][A-Za-z0-9_]*\})/;
+/** Matches a `${` that does not begin a valid placeholder. */
+const BAD_PLACEHOLDER = /\$\{(?!(other\.)?[A-Za-z_][A-Za-z0-9_]*\})/;
 
 interface Names {
   readonly own: readonly string[];
-  /** Of another user less is known: not what she was answered. */
+  /** The names available after `other.`, which exclude values kept from responses. */
   readonly ofOthers: readonly string[];
 }
 
-/** Findings for plain data that may be wrong anywhere. */
-export function unknownPlaces(data: unknown): Finding[] {
+/** Returns the findings for unvalidated data. */
+export function unknownPlaceholders(data: unknown): Finding[] {
   const about = keysOf(valueAt(data, 'users', 'data'));
   const choices = keysOf(valueAt(data, 'users', 'choices'));
   const ofOthers = ['user', ...about];
@@ -43,7 +43,7 @@ function check(value: unknown, path: readonly string[], names: Names): Finding[]
 function checkText(text: string, path: readonly string[], { own, ofOthers }: Names): Finding[] {
   const expected = `\${NAME} with one of ${own.join(', ')}`;
   const finding = (message: string): Finding => ({ path, part: 'value', message, expected });
-  const wrong = placesIn(parseTemplate(text)).flatMap(({ name, ofOther }) => {
+  const wrong = placeholdersIn(parseTemplate(text)).flatMap(({ name, ofOther }) => {
     const known = ofOther ? ofOthers : own;
     if (known.includes(name)) return [];
     const nearest = nearestName(name, known);
@@ -52,7 +52,7 @@ function checkText(text: string, path: readonly string[], { own, ofOthers }: Nam
       nearest === undefined ? `there is ${known.join(', ')}` : `did you mean "${prefix}${nearest}"?`;
     return [finding(`nothing is called "${prefix}${name}" here; ${hint}`)];
   });
-  return NO_PLACE.test(text)
+  return BAD_PLACEHOLDER.test(text)
     ? [...wrong, finding(`after \${ comes a name and }; expected ${expected}`)]
     : wrong;
 }

@@ -1,18 +1,17 @@
 /**
- * Load that stays the same for some time. It is open: requests become due by the clock, whatever becomes of earlier
- * ones, as those of many users do who know nothing of each other; and latency counts from the time at which a request
- * was due. With pauses that are distributed exponentially the requests of many users are a Poisson process, so no clock
- * is needed for each of them.
+ * Runs constant load for some time, as an open model: requests are scheduled by the clock, whatever happens to earlier
+ * ones, and latency counts from the scheduled time. This avoids coordinated omission. With exponential think times the
+ * requests of many users form a Poisson process, so one timer serves them all.
  */
 import type { Histogram } from 'hdr-histogram-js';
-import { encoded, newHistogram, record } from './latencies.ts';
-import type { StagePart, StagePlan } from './messages.ts';
+import { encoded, newHistogram, record } from '../latencies.ts';
+import type { StagePart, StagePlan } from '../messages.ts';
 import type { Failure } from './user-group.ts';
 
-/** In ms. */
+/** A clock in ms, which tests replace. */
 export interface StageClock {
   readonly now: () => number;
-  /** With 0 the process stays awake, and only lets in what has arrived. */
+  /** A sleep of 0 only yields to the event loop. */
   readonly sleep: (ms: number) => Promise<void>;
 }
 
@@ -23,21 +22,24 @@ export const SYSTEM_CLOCK: StageClock = {
 
 export interface StageInput extends StagePlan {
   readonly clock: StageClock;
-  /** Due requests a second of this process. */
+  /** This process's scheduled requests per second. */
   readonly rate: number;
-  /** How long an answer may take; ms. */
+  /** The latency target, in ms. */
   readonly within: number;
   readonly random: () => number;
-  /** Sends what one user does next. @returns undefined for a right answer */
+  /**
+   * Sends one user's next request.
+   * @returns undefined for a correct response
+   */
   readonly send: () => Promise<Failure | undefined>;
-  /** Gives up what is under way. */
+  /** Abandons the requests in flight. */
   readonly abandon: () => void;
 }
 
-/** With more requests under way than the load brings in this many times the wanted latency, the answers stay away. */
+/** A stage ends early when more requests are in flight than are scheduled in this multiple of the latency target. */
 const BACKLOG = 5;
 const LEAST_BACKLOG = 50;
-/** For a wanted latency below this, it matters when a request is sent a ms late; ms. */
+/** Below this latency target, sending a request 1 ms late matters, in ms. */
 const EXACT_BELOW = 20;
 
 export class Stage {
@@ -56,7 +58,7 @@ export class Stage {
     this.#input = input;
   }
 
-  /** Nothing more becomes due. */
+  /** Stops scheduling requests. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -67,7 +69,8 @@ export class Stage {
     const counted = start + settle;
     const end = counted + measure;
     const most = LEAST_BACKLOG + (rate * within * BACKLOG) / 1000;
-    // A few users may send nothing in so short a time, and the stage would show nothing. So one request always counts.
+    // A few users may send nothing in a short stage, which would then measure nothing. So at least one request is
+    // scheduled.
     const latest = rate > 0 ? counted + measure / 2 : Infinity;
     const after = (last: number): number => Math.min(last + this.#gap(), this.#due === 0 ? latest : Infinity);
     let next = after(start);
@@ -85,7 +88,7 @@ export class Stage {
     const ended = clock.now();
     this.#isCutShort = ended < end;
     const used = usage();
-    // Answers that are still to come tell how late they are; but nobody waits for them for ever.
+    // Outstanding responses still count towards the latency, but they are not awaited forever.
     const patience = setTimeout(abandon, Math.max(1_000, within * BACKLOG));
     await Promise.all(this.#underWay);
     clearTimeout(patience);
@@ -102,7 +105,7 @@ export class Stage {
     };
   }
 
-  /** Between two requests that know nothing of each other; ms. */
+  /** Returns an exponentially distributed gap between two requests, in ms. */
   #gap(): number {
     return (-Math.log(1 - this.#input.random()) * 1000) / this.#input.rate;
   }
@@ -120,7 +123,7 @@ export class Stage {
     record(this.#delays, sent - due);
   }
 
-  /** An answer that stayed away took at least as long as it was waited for. */
+  /** An abandoned request is recorded with the time that it was waited for, as a lower bound. */
   #count(latency: number, failure: Failure | undefined): void {
     if (failure === undefined) this.#right += 1;
     else if (failure.isLate) this.#late += 1;
@@ -129,12 +132,12 @@ export class Stage {
   }
 }
 
-/** A timer is up to a ms late. To be exact the process has to stay awake, on a processor that the application then lacks. */
+/** A timer fires up to 1 ms late. To be exact the process must spin, which takes a CPU away from the application. */
 function pause(ms: number, within: number): number {
   return ms < 1 && within < EXACT_BELOW ? 0 : Math.max(1, ms);
 }
 
-/** What this process has used since the call, as shares of one processor and of the time. */
+/** Returns a function that reports this process's CPU usage and event loop utilisation since this call. */
 function usageSince(): () => Pick<StagePart, 'cpu' | 'loop'> {
   const [start, cpu, loop] = [performance.now(), process.cpuUsage(), performance.eventLoopUtilization()];
   return () => {

@@ -1,51 +1,50 @@
 /**
- * A process that makes load and does nothing else, so that what it measures is not what the verb does meanwhile. It ends
- * with the verb, however that ends: the kernel then closes the channel between them.
+ * The load generator. It is a process of its own, so that the command's other work does not distort its measurements.
+ * It exits with its parent, however that dies, because the kernel then closes the IPC channel.
  */
 import { writeFileSync } from 'node:fs';
-import { messageOf, UserError } from '../base/errors.ts';
-import type { Command, LoadPart, Reply, StagePlan } from './messages.ts';
-import { goOn, type Going } from './going-on.ts';
+import { messageOf, UserError } from '../../base/errors.ts';
+import type { LoadCommand, LoadPart, LoadReply, StagePlan } from '../messages.ts';
+import { startContinuousLoad, type ContinuousLoad } from './continuous-load.ts';
 import { Stage, SYSTEM_CLOCK } from './stage.ts';
 import { UserGroup } from './user-group.ts';
 
-/** Serves the process that has forked this one. Never resolves: the process ends when the channel does. */
+/** Serves the parent process. It never resolves, because the process exits when the channel closes. */
 export async function serveLoad(): Promise<never> {
   if (process.send === undefined)
     throw new UserError('--load is for the process that capacity starts by itself');
   preferOwnSession();
-  let player: Player | undefined;
+  let player: Generator | undefined;
   process.on('disconnect', () => process.exit());
-  process.on('message', (command: Command) => {
-    if (command.do === 'know') player = new Player(command);
+  process.on('message', (command: LoadCommand) => {
+    if (command.do === 'know') player = new Generator(command);
     else if (command.do === 'stop') player?.stop();
     else if (command.do === 'enough') player?.enough();
     else
       void player
         ?.carryOut(command)
-        .catch((error: unknown): Reply => ({ said: 'failed', message: messageOf(error) }))
+        .catch((error: unknown): LoadReply => ({ said: 'failed', message: messageOf(error) }))
         .then((reply) => process.send?.(reply));
   });
   return new Promise(() => undefined);
 }
 
 /**
- * Users do not wait for the processors of this machine, and their requests cost it little: where it is busy, the kernel
- * is to prefer this session (sched(7), "The autogroup feature"). Only an administrator may say so; for others requests
- * go out a little later, and how late is measured.
+ * Raises this session's scheduling priority (sched(7), "The autogroup feature"), because real users do not wait for
+ * this machine's CPUs. Only root may do so. Otherwise requests go out slightly later, and that delay is measured.
  */
 function preferOwnSession(): void {
   try {
     writeFileSync('/proc/self/autogroup', '-10');
   } catch {
-    // Not allowed, or not known here.
+    // The call is not permitted, or the kernel has no autogroups.
   }
 }
 
-class Player {
+class Generator {
   readonly #group: UserGroup;
   #stage: Stage | undefined;
-  #going: Going | undefined;
+  #going: ContinuousLoad | undefined;
 
   constructor(part: LoadPart) {
     this.#group = new UserGroup(part);
@@ -61,14 +60,14 @@ class Player {
     this.#going?.end();
   }
 
-  async carryOut(command: Exclude<Command, { do: 'know' | 'stop' | 'enough' }>): Promise<Reply> {
+  async carryOut(command: Exclude<LoadCommand, { do: 'know' | 'stop' | 'enough' }>): Promise<LoadReply> {
     switch (command.do) {
       case 'start':
         return { said: 'done', problems: await this.#group.start(command.users) };
       case 'end':
         return { said: 'done', problems: await this.#group.end() };
       case 'go-on':
-        this.#going = goOn(this.#group, command.users);
+        this.#going = startContinuousLoad(this.#group, command.users);
         return { said: 'history', requests: await this.#going.history };
       case 'stage':
         this.#stage = stageOf(command, this.#group);

@@ -1,4 +1,4 @@
-/** One user of the load: what she knows, and her requests as they are sent. Pure but for what she remembers. */
+/** One virtual user: their cookies and kept values, and the serialisation of their requests. It does no I/O. */
 import {
   cookieAt,
   filled,
@@ -6,52 +6,55 @@ import {
   inHeader,
   inPath,
   type Lookup,
-  type Place,
+  type Placeholder,
   type Template,
-} from './scenario/template.ts';
-import { placesOf, type Headers, type Scenario, type UserRequest } from './scenario/scenario.ts';
-import { isReservation } from '../protocol/assigned-cookie.ts';
-import type { Answer } from './answer-reader.ts';
-import type { Message } from './connections.ts';
+} from '../scenario/template.ts';
+import { placeholdersOf, type Headers, type Scenario, type UserRequest } from '../scenario/scenario.ts';
+import { isReservation } from '../../protocol/assigned-cookie.ts';
+import type { HttpResponse } from './response-reader.ts';
+import type { HttpMessage } from './connections.ts';
 import { parseCookie } from './cookie.ts';
 import { cookieText, keptValue, sourceName } from './kept-value.ts';
 
-/** What chance decides for one request. */
+/** The random inputs of one request. */
 export interface Chance {
-  /** From 0 to 1, without 1. */
+  /** Returns a number from 0 up to, but excluding, 1. */
   readonly random: () => number;
-  /** Different for each request of the whole load. */
+  /** A value that is unique across the whole run. */
   readonly unique: string;
   /** The number of another user. */
   readonly other: number;
 }
 
-/** Whether a place can be filled in does not depend on chance. */
+/** Whether a placeholder can be filled does not depend on chance. */
 const ANY_CHANCE: Chance = { random: () => 0, unique: '', other: 1 };
 
-export class LoadUser {
-  /** From 1. */
+export class VirtualUser {
+  /** The user's number, starting at 1. */
   readonly number: number;
   readonly #scenario: Scenario;
   readonly #protocol: string;
   readonly #kept = new Map<string, string>();
   readonly #cookies = new Map<string, string>();
 
-  /** @param protocol of the application's URL */
+  /** @param protocol the protocol of the application's URL */
   constructor(number: number, scenario: Scenario, protocol = 'http:') {
     this.#protocol = protocol;
     this.number = number;
     this.#scenario = scenario;
   }
 
-  /** A place in the request that no answer has told her yet. */
-  lacks(request: UserRequest): Place | undefined {
+  /** Returns a placeholder in the request whose value no response has supplied yet. */
+  lacks(request: UserRequest): Placeholder | undefined {
     const lookup = this.#lookup(ANY_CHANCE);
-    return placesOf(request).find((place) => lookup(place) === undefined);
+    return placeholdersOf(request).find((place) => lookup(place) === undefined);
   }
 
-  /** The request as it is sent to `host`, unless it names another. @throws when she `lacks` something for it */
-  message(request: UserRequest, host: string, chance: Chance): Message {
+  /**
+   * Serialises the request, for `host` unless it sets its own Host header.
+   * @throws when the user `lacks` a value for it
+   */
+  message(request: UserRequest, host: string, chance: Chance): HttpMessage {
     const { method, keep } = request;
     const lookup = this.#lookup(chance);
     const headers = this.#headers(request.headers, host, lookup);
@@ -70,8 +73,11 @@ export class LoadUser {
     };
   }
 
-  /** Remembers cookies, and what the request keeps. @returns what the response lacks of that */
-  remember({ keep }: UserRequest, answer: Answer): string | undefined {
+  /**
+   * Stores the response's cookies and kept values.
+   * @returns the name of a value that the response lacks
+   */
+  remember({ keep }: UserRequest, answer: HttpResponse): string | undefined {
     for (const cookie of answer.cookies) this.#rememberCookie(cookie);
     for (const [name, source] of Object.entries(keep)) {
       const value = keptValue(source, answer, this.#cookies);
@@ -81,8 +87,8 @@ export class LoadUser {
     return undefined;
   }
 
-  /** Whether the answer takes a cookie that she has away, or gives it another value. */
-  losesCookie({ cookies }: Answer): boolean {
+  /** Whether the response clears or changes one of the user's cookies. */
+  losesCookie({ cookies }: HttpResponse): boolean {
     return cookies.some((cookie) => {
       const { name, value } = parseCookie(cookie);
       return !isReservation(name) && this.#cookies.has(name) && this.#cookies.get(name) !== value;
@@ -104,7 +110,7 @@ export class LoadUser {
 
   #lookup({ random, unique, other }: Chance): Lookup {
     const { choices } = this.#scenario.users;
-    return (place: Place) => {
+    return (place: Placeholder) => {
       const { name, ofOther } = place;
       const cookie = cookieAt(place);
       if (cookie !== undefined) return cookieText(this.#cookies.get(cookie));
@@ -123,7 +129,7 @@ export class LoadUser {
   }
 }
 
-/** What is known of a user by her number alone. */
+/** Returns a value that follows from the user's number alone. */
 function aboutUser(name: string, number: number, { users }: Scenario): string | undefined {
   if (name === 'user') return String(number);
   const template: Template | undefined = users.data[name];
@@ -131,6 +137,6 @@ function aboutUser(name: string, number: number, { users }: Scenario): string | 
 }
 
 function known(text: string | undefined): string {
-  if (text === undefined) throw new Error('the request needs what no answer has told the user');
+  if (text === undefined) throw new Error('the request needs a value that no response has supplied');
   return text;
 }

@@ -1,33 +1,38 @@
-/** Connections that are kept between requests, as browsers keep them; a new one only when all others are at work. */
+/** A pool of keep-alive connections, as a browser has. A new one is opened only when all others are busy. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { socketHost } from '../base/host-and-port.ts';
-import { ANSWER_TIMEOUT, AnswerReader, type Answer, type Expected } from './answer-reader.ts';
+import { socketHost } from '../../base/host-and-port.ts';
+import {
+  RESPONSE_TIMEOUT,
+  ResponseReader,
+  type HttpResponse,
+  type ResponseExpectation,
+} from './response-reader.ts';
 
-export interface Message extends Expected {
-  /** The whole request. */
+export interface HttpMessage extends ResponseExpectation {
+  /** The serialised request. */
   readonly bytes: string;
 }
 
-/** The request was given up since its answer stayed away for too long. */
-export class AnswerLate extends Error {
+/** The request was abandoned because its response took too long. */
+export class ResponseTimeout extends Error {
   override readonly name = 'AnswerLate';
 }
 
-/** The answer, or why there is none. */
-export type Outcome = Answer | Error;
+/** The response, or the reason why there is none. */
+export type RequestOutcome = HttpResponse | Error;
 
 interface Exchange {
-  readonly message: Message;
-  readonly reader: AnswerReader;
-  readonly done: (outcome: Outcome) => void;
+  readonly message: HttpMessage;
+  readonly reader: ResponseReader;
+  readonly done: (outcome: RequestOutcome) => void;
   readonly since: number;
-  /** The connection has served before, and may have been closed by the other side just now. */
+  /** The connection was used before, so the server may have just closed it. */
   readonly isReused: boolean;
   isBegun: boolean;
 }
 
-const LOOK_INTERVAL = 500;
+const TIMEOUT_CHECK_INTERVAL = 500;
 
 export class Connections {
   readonly #url: URL;
@@ -37,32 +42,32 @@ export class Connections {
 
   constructor(url: string) {
     this.#url = new URL(url);
-    this.#watch = setInterval(() => this.#endLate(), LOOK_INTERVAL);
+    this.#watch = setInterval(() => this.#endLate(), TIMEOUT_CHECK_INTERVAL);
   }
 
   get busy(): number {
     return this.#busy.size;
   }
 
-  send(message: Message, done: Exchange['done']): void {
+  send(message: HttpMessage, done: Exchange['done']): void {
     const socket = this.#idle.pop();
     this.#begin(socket ?? this.#connect(), { message, done, isReused: socket !== undefined });
   }
 
-  /** Ends requests that are under way, too. */
+  /** Closes all connections, including those with a request in flight. */
   close(): void {
     clearInterval(this.#watch);
     this.abandon();
     for (const socket of this.#idle.splice(0)) socket.destroy();
   }
 
-  /** Gives up what is under way. */
+  /** Abandons the requests in flight. */
   abandon(): void {
-    for (const socket of this.#busy.keys()) socket.destroy(new AnswerLate('given up'));
+    for (const socket of this.#busy.keys()) socket.destroy(new ResponseTimeout('given up'));
   }
 
   #begin(socket: Socket, { message, done, isReused }: Pick<Exchange, 'message' | 'done' | 'isReused'>): void {
-    const reader = new AnswerReader(message);
+    const reader = new ResponseReader(message);
     const since = performance.now();
     this.#busy.set(socket, { message, done, isReused, reader, since, isBegun: false });
     socket.write(message.bytes);
@@ -71,7 +76,7 @@ export class Connections {
   #connect(): Socket {
     const { port, protocol } = this.#url;
     const host = socketHost(this.#url);
-    // The certificate is for the name by which users know the application, not for this address.
+    // The certificate is not verified, because it is for the application's public name and not for this address.
     const socket =
       protocol === 'https:'
         ? connectTls({ host, port: Number(port || 443), rejectUnauthorized: false })
@@ -95,7 +100,7 @@ export class Connections {
     }
   }
 
-  #finish(socket: Socket, answer: Answer): void {
+  #finish(socket: Socket, answer: HttpResponse): void {
     const exchange = this.#busy.get(socket);
     this.#busy.delete(socket);
     if (answer.mayGoOn) this.#idle.push(socket);
@@ -110,19 +115,19 @@ export class Connections {
     this.#busy.delete(socket);
     if (exchange === undefined) return;
     const answer = exchange.reader.end();
-    // Closed as it was unused, just when the request went out: as browsers do, it is sent once more.
-    const isStale = exchange.isReused && !exchange.isBegun && !(error instanceof AnswerLate);
+    // An idle connection was closed just as the request went out. Browsers send it once more, and so does this.
+    const isStale = exchange.isReused && !exchange.isBegun && !(error instanceof ResponseTimeout);
     if (answer !== undefined) exchange.done(answer);
     else if (isStale) this.#begin(this.#connect(), { ...exchange, isReused: false });
     else exchange.done(error);
   }
 
   #endLate(): void {
-    const latest = performance.now() - ANSWER_TIMEOUT;
+    const latest = performance.now() - RESPONSE_TIMEOUT;
     for (const [socket, { since, isBegun }] of this.#busy)
       if (since < latest) {
-        const what = isBegun ? 'the response began, like a stream, but did not end' : 'no answer';
-        socket.destroy(new AnswerLate(`${what} within ${ANSWER_TIMEOUT / 1000} s`));
+        const what = isBegun ? 'the response began, like a stream, but did not end' : 'no response';
+        socket.destroy(new ResponseTimeout(`${what} within ${RESPONSE_TIMEOUT / 1000} s`));
       }
   }
 }

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { goOn } from './going-on.ts';
-import { parseScenario } from './scenario/parse-scenario.ts';
+import { startContinuousLoad } from './continuous-load.ts';
+import { parseScenario } from '../scenario/parse-scenario.ts';
 import { UserGroup } from './user-group.ts';
 
 test('users ask in turn until it is enough, and again when they are told to come later', async () => {
@@ -23,7 +23,7 @@ test('users ask in turn until it is enough, and again when they are told to come
   const group = new UserGroup({ scenario, url, part: 0, parts: 1, seed: 1 });
   try {
     await group.start(3);
-    const going = goOn(group, 3);
+    const going = startContinuousLoad(group, 3);
     await enough;
     going.end();
     const history = await going.history;

@@ -1,11 +1,15 @@
 /** Answers are read as RFC 9112 says, however their bytes arrive. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { AnswerReader, type Answer, type Expected } from './answer-reader.ts';
+import { ResponseReader, type HttpResponse, type ResponseExpectation } from './response-reader.ts';
 
 /** The answer to `text` in pieces of so many bytes, and at how many bytes it was complete. */
-function read(text: string, size: number, expected: Partial<Expected> = {}): [Answer | undefined, number] {
-  const reader = new AnswerReader({ isHead: false, wantsBody: true, ...expected });
+function read(
+  text: string,
+  size: number,
+  expected: Partial<ResponseExpectation> = {},
+): [HttpResponse | undefined, number] {
+  const reader = new ResponseReader({ isHead: false, wantsBody: true, ...expected });
   const bytes = Buffer.from(text);
   for (let at = 0; at < bytes.length; at += size) {
     const answer = reader.take(bytes.subarray(at, at + size));
@@ -14,7 +18,7 @@ function read(text: string, size: number, expected: Partial<Expected> = {}): [An
   return [reader.end(), bytes.length];
 }
 
-const CASES: readonly (readonly [what: string, text: string, answer: Partial<Answer>])[] = [
+const CASES: readonly (readonly [what: string, text: string, answer: Partial<HttpResponse>])[] = [
   ['with a length', 'HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nhällo', { body: 'hällo', mayGoOn: true }],
   [
     'in chunks with a trailer',
@@ -59,5 +63,5 @@ test('the answer to HEAD ends with its head', () => {
 });
 
 test('what is no HTTP is an error', () => {
-  assert.throws(() => read('SSH-2.0-OpenSSH\r\n\r\n', 1000), /no HTTP/);
+  assert.throws(() => read('SSH-2.0-OpenSSH\r\n\r\n', 1000), /not HTTP/);
 });

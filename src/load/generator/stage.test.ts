@@ -1,8 +1,8 @@
 /** A stage by a clock that moves only while the load sleeps. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { merged, newHistogram, percentile, record } from './latencies.ts';
-import type { StagePart } from './messages.ts';
+import { merged, newHistogram, percentile, record } from '../latencies.ts';
+import type { StagePart } from '../messages.ts';
 import { Stage } from './stage.ts';
 
 interface Played {

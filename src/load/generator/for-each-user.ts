@@ -1,23 +1,23 @@
-/** Lets many users start or end, some at a time, and gives up on an application that fails them. */
+/** Logs many users in or out with bounded concurrency, and gives up when the application keeps failing. */
 
-/** How many users start or end at once in one process. */
+/** How many users one process handles at once. */
 const AT_ONCE = 16;
-/** When so many users have failed, the others do not try: each might wait for an answer in vain. */
+/** After this many failures the remaining users are skipped, because each might wait for a timeout. */
 const MOST_FAILURES = 5;
-/** So many different problems are told. */
+/** This many distinct problems are reported. */
 const MOST_PROBLEMS = 5;
 
-/** How it went for one user. */
-export interface Turn {
+/** The result for one user. */
+export interface UserResult {
   readonly problems: readonly string[];
-  /** In a way that is likely to meet the others, too. */
+  /** The failure is likely to affect the other users too. */
   readonly hasFailed: boolean;
 }
 
-/** @returns what went wrong, each thing once */
-export async function everybody<User>(
+/** @returns the distinct problems */
+export async function forEachUser<User>(
   users: readonly User[],
-  turnOf: (user: User) => Promise<Turn>,
+  turnOf: (user: User) => Promise<UserResult>,
   isOver: () => boolean = () => false,
 ): Promise<string[]> {
   const told = new Set<string>();

@@ -1,29 +1,32 @@
-/** Reads answers of HTTP/1.1 (RFC 9112) from the bytes of one connection, with little work for each. Pure. */
+/**
+ * An incremental parser for HTTP/1.1 responses (RFC 9112). It does as little as possible, because its CPU time distorts
+ * the measurement. Pure.
+ */
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   /** The values of its Set-Cookie headers. */
   readonly cookies: readonly string[];
-  /** Empty unless it was wanted. */
+  /** Empty unless `wantsBody` is set. */
   readonly body: string;
-  /** The status line and headers as they came; only if the body was wanted. */
+  /** The raw status line and headers, present only if `wantsBody` is set. */
   readonly headers?: string;
-  /** Seconds after which to ask again, of an answer that says so. */
+  /** The Retry-After of a 503 response, in seconds. */
   readonly retryAfter?: number;
-  /** Whether the connection can be used for the next request. */
+  /** Whether the connection can be reused. */
   readonly mayGoOn: boolean;
 }
 
-export interface Expected {
-  /** The answer to HEAD has no body, whatever its headers say. */
+export interface ResponseExpectation {
+  /** A response to HEAD has no body, whatever its headers say. */
   readonly isHead: boolean;
   readonly wantsBody: boolean;
-  /** An event stream that answers a GET never ends, so it counts as answered with its headers. */
+  /** An event stream in response to a GET never ends, so it counts as complete with its headers. */
   readonly isGet?: boolean;
 }
 
-/** How long an answer may take at all; ms. */
-export const ANSWER_TIMEOUT = 10_000;
+/** The timeout for a response, in ms. */
+export const RESPONSE_TIMEOUT = 10_000;
 
 export function isEventStream(contentType: string): boolean {
   return /^text\/event-stream\b/i.test(contentType);
@@ -36,32 +39,39 @@ const MOST_HEAD_BYTES = 1_000_000;
 const UNAVAILABLE = 503;
 const EVENT_STREAM = /\r\ncontent-type: *text\/event-stream\b/i;
 
-export class AnswerReader {
-  readonly #expected: Expected;
+export class ResponseReader {
+  readonly #expected: ResponseExpectation;
   #phase: Phase = 'head';
   #unread = NOTHING;
-  /** Bytes of the body, or of its chunk, that are still to come. */
+  /** The remaining bytes of the body or of the current chunk. */
   #left = 0;
-  #head: Omit<Answer, 'body'> | undefined;
+  #head: Omit<HttpResponse, 'body'> | undefined;
   readonly #body: Buffer[] = [];
 
-  constructor(expected: Expected) {
+  constructor(expected: ResponseExpectation) {
     this.#expected = expected;
   }
 
-  /** @returns the answer once it is complete. @throws for what is no HTTP */
-  take(bytes: Buffer): Answer | undefined {
+  /**
+   * Consumes bytes.
+   * @returns the response once it is complete
+   * @throws when the bytes are not HTTP
+   */
+  take(bytes: Buffer): HttpResponse | undefined {
     this.#unread = this.#unread.length === 0 ? bytes : Buffer.concat([this.#unread, bytes]);
     while (this.#phase !== 'done' && this.#advance());
     return this.#phase === 'done' ? this.#answer() : undefined;
   }
 
-  /** The connection has ended. @returns the answer if that is how it ends */
-  end(): Answer | undefined {
+  /**
+   * Reports the end of the connection.
+   * @returns the response if its body is delimited by that
+   */
+  end(): HttpResponse | undefined {
     return this.#phase === 'rest' ? this.#answer() : undefined;
   }
 
-  #answer(): Answer | undefined {
+  #answer(): HttpResponse | undefined {
     return this.#head && { ...this.#head, body: Buffer.concat(this.#body).toString('utf8') };
   }
 
@@ -95,13 +105,13 @@ export class AnswerReader {
 
   #readHead(): boolean {
     const end = this.#unread.indexOf('\r\n\r\n');
-    if (end < 0 && this.#unread.length > MOST_HEAD_BYTES) throw new Error('the answer is no HTTP');
+    if (end < 0 && this.#unread.length > MOST_HEAD_BYTES) throw new Error('the response is not HTTP');
     if (end < 0) return false;
     const text = this.#unread.toString('latin1', 0, end);
     this.#unread = this.#unread.subarray(end + 4);
     const status = Number(/^HTTP\/1\.[01] (\d{3})/.exec(text)?.[1]);
-    if (Number.isNaN(status)) throw new Error('the answer is no HTTP');
-    // Interim answers (RFC 9110, section 15.2) say nothing yet.
+    if (Number.isNaN(status)) throw new Error('the response is not HTTP');
+    // Informational responses (RFC 9110, section 15.2) are skipped.
     return status < 200 || this.#enter(this.#beginBody(status, text));
   }
 
@@ -116,7 +126,7 @@ export class AnswerReader {
     return phase;
   }
 
-  /** How the body begins, if there is one (RFC 9112, section 6.3). */
+  /** Determines how the body is framed, if there is one (RFC 9112, section 6.3). */
   #bodyPhase(status: number, text: string): Phase {
     if (this.#expected.isHead || status === 204 || status === 304) return 'done';
     if (/chunked/i.test(headerOf(text, 'transfer-encoding') ?? '')) return 'chunk-size';
@@ -130,7 +140,7 @@ export class AnswerReader {
     const line = this.#line();
     if (line === undefined) return false;
     this.#left = Number.parseInt(line, 16);
-    if (Number.isNaN(this.#left)) throw new Error('the answer has a wrong chunk');
+    if (Number.isNaN(this.#left)) throw new Error('the response has an invalid chunk');
     return this.#enter(this.#left === 0 ? 'trailer' : 'chunk');
   }
 
@@ -160,7 +170,7 @@ function retryAfterOf(head: string): string | undefined {
   return /^\d+$/.exec(headerOf(head, 'retry-after') ?? '')?.[0];
 }
 
-/** @param name has only letters, digits, `-` and `_` */
+/** @param name must consist of letters, digits, `-` and `_` */
 export function headerOf(head: string, name: string): string | undefined {
   return new RegExp(`\\r\\n${name}: *([^\\r]*)`, 'i').exec(head)?.[1];
 }

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
-import { parseScenario } from './scenario/parse-scenario.ts';
+import { parseScenario } from '../scenario/parse-scenario.ts';
 import { UserGroup } from './user-group.ts';
 
 /** @returns the users, and what the server was asked, such as `GET /` */
@@ -63,7 +63,7 @@ test('a log-in that is refused is what is told, without its query', async (t) =>
   assert.deepEqual(await group.start(500), ['POST /login: 401']);
   assert.ok(asked.length <= 20, `${asked.length} have tried`);
   assert.deepEqual(await group.act(1), {
-    what: 'GET /members/${id}: no answer has told the user ${id}',
+    what: 'GET /members/${id}: no response has supplied ${id}',
     isLate: false,
   });
   assert.deepEqual(await group.end(), []);

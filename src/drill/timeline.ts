@@ -1,67 +1,72 @@
-/** One drill: users at work, a fault, and what became of their requests. What is done to the application is given to it. */
+/**
+ * The timeline of one drill: baseline, fault, recovery, and the verdict on the requests. The caller supplies the fault.
+ */
 import { OperationError } from '../base/errors.ts';
 import { sleepOrThrow } from '../base/sleep.ts';
-import type { Asked } from '../load/asked.ts';
+import type { RequestRecord } from '../load/request-record.ts';
 import { Interrupted } from '../load/interrupted.ts';
 import type { Drill } from './drills.ts';
 import { judge, wrongBefore, type Judgement } from './judge.ts';
 import { latencies, type Latencies } from './latencies.ts';
 
-/** What a drill wants of the load, wherever that is made. */
+/** What a drill needs from the load generator, wherever that runs. */
 export interface DrillLoad {
-  /** Users up to this number start who have not. @returns what went wrong */
+  /**
+   * Starts the virtual users up to this number.
+   * @returns the problems
+   */
   startUsers(users: number): Promise<readonly string[]>;
   endUsers(): Promise<readonly string[]>;
-  /** They do what they do until it is `enough`. */
-  goOn(users: number): Promise<readonly Asked[]>;
+  /** Sends requests until `enough` is called, and returns them all. */
+  goOn(users: number): Promise<readonly RequestRecord[]>;
   enough(): void;
-  /** ms by the clock of the requests. */
+  /** Returns the time on the clock of the requests, in ms. */
   now(): Promise<number>;
 }
 
-export interface Scene {
+export interface DrillScript {
   readonly drill: Drill;
   readonly load: Pick<DrillLoad, 'goOn' | 'enough' | 'now'>;
   readonly users: number;
-  /** The names of the steps that they take. */
+  /** The names of the scenario's steps. */
   readonly steps: readonly string[];
-  /** How long the load goes on before anything happens, and after everything is ready again; ms. */
+  /** How long the load runs before the fault and after the recovery, in ms. */
   readonly calm: number;
-  /** Does it to the application. Resolves when nothing can reach any more what has died, or with what could not be done. */
+  /** Injects the fault. Resolves once the victim is unreachable, or with a description of what went wrong. */
   readonly harm: () => Promise<string | undefined>;
-  /** Resolves when everything is ready again, or with why it is not. */
+  /** Resolves once everything is ready again, or with the reason why it is not. */
   readonly recovery: () => Promise<string | undefined>;
   readonly progress: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
-export interface Outcome extends Judgement {
+export interface DrillOutcome extends Judgement {
   readonly requests: number;
-  /** When the fault began; ms by the clock of the requests. */
+  /** When the fault began, in ms on the clock of the requests. */
   readonly began: number;
-  /** From the fault until everything was ready again; ms. */
+  /** The time from the fault until everything was ready again, in ms. */
   readonly backAfter: number;
   readonly latencies: Latencies;
-  /** Why it is not ready again. */
+  /** Why the application has not recovered. */
   readonly notBack?: string;
 }
 
-/** Requests are to be under way when it happens; ms. */
+/** The load runs for this many ms first, so that requests are in flight when the fault is injected. */
 const LEAD = 500;
-/** While a step has not been taken, the calm goes on for one more round; ms, and how many at most. */
-const CALM_ROUND = 1_000;
-const MOST_CALM_ROUNDS = 5;
+/** While a step has no baseline yet, the baseline is extended by this many ms, at most this often. */
+const BASELINE_EXTENSION = 1_000;
+const MOST_EXTENSIONS = 5;
 
-export async function runDrill(scene: Scene): Promise<Outcome> {
+export async function runDrill(scene: DrillScript): Promise<DrillOutcome> {
   const { drill, load, calm, progress, harm, recovery, signal } = scene;
-  progress('users are at work');
-  const before = await calmHistory(scene);
+  progress('recording the baseline under load');
+  const before = await recordBaseline(scene);
   const wrong = wrongBefore(before);
   if (wrong.length > 0)
     throw new OperationError(
-      `answers are wrong while nothing happens, so nothing was done:\n  ${wrong.join('\n  ')}`,
+      `responses are already wrong before the fault, so nothing was done:\n  ${wrong.join('\n  ')}`,
     );
-  const { history: around, result } = await whileAtWork(scene, async () => {
+  const { history: around, result } = await underLoad(scene, async () => {
     await pause(LEAD, signal);
     progress(drill.does);
     const began = await load.now();
@@ -84,23 +89,23 @@ export async function runDrill(scene: Scene): Promise<Outcome> {
   };
 }
 
-/** Each step is judged best by its own answers from before the fault. */
-async function calmHistory(scene: Scene): Promise<readonly Asked[]> {
-  const during = async (ms: number): Promise<readonly Asked[]> =>
-    (await whileAtWork(scene, () => pause(ms, scene.signal))).history;
+/** Records the baseline. Each step is best judged against its own responses from before the fault. */
+async function recordBaseline(scene: DrillScript): Promise<readonly RequestRecord[]> {
+  const during = async (ms: number): Promise<readonly RequestRecord[]> =>
+    (await underLoad(scene, () => pause(ms, scene.signal))).history;
   let history = await during(scene.calm);
   const isTaken = (name: string): boolean => history.some(({ step }) => step === name);
-  for (let round = 0; round < MOST_CALM_ROUNDS && !scene.steps.every(isTaken); round += 1)
-    history = [...history, ...(await during(CALM_ROUND))];
+  for (let round = 0; round < MOST_EXTENSIONS && !scene.steps.every(isTaken); round += 1)
+    history = [...history, ...(await during(BASELINE_EXTENSION))];
   return history;
 }
 
-async function whileAtWork<Result>(
-  { load, users }: Scene,
+async function underLoad<Result>(
+  { load, users }: DrillScript,
   work: () => Promise<Result>,
-): Promise<{ readonly history: readonly Asked[]; readonly result: Result }> {
+): Promise<{ readonly history: readonly RequestRecord[]; readonly result: Result }> {
   const history = load.goOn(users);
-  // Awaited below, after what may fail first.
+  // It is awaited below, after work that may fail first.
   history.catch(() => undefined);
   try {
     const result = await work();

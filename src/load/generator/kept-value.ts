@@ -1,12 +1,12 @@
-/** Finds a value that a user keeps from a response. Pure. */
+/** Extracts a value that a user keeps from a response, such as a token. Pure. */
 import { Parser } from 'htmlparser2';
-import { headerOf, type Answer } from './answer-reader.ts';
-import type { KeepSource } from './scenario/scenario.ts';
+import { headerOf, type HttpResponse } from './response-reader.ts';
+import type { KeepSource } from '../scenario/scenario.ts';
 
-/** @param cookies the user's, by name, with those that this response has set */
+/** @param cookies the user's cookies by name, including those that this response has set */
 export function keptValue(
   source: KeepSource,
-  { body, headers = '' }: Pick<Answer, 'body' | 'headers'>,
+  { body, headers = '' }: Pick<HttpResponse, 'body' | 'headers'>,
   cookies: ReadonlyMap<string, string>,
 ): string | undefined {
   if (!('from' in source)) return inBody(body, source);
@@ -21,7 +21,7 @@ export function keptValue(
   }
 }
 
-/** The value as a page's script reads it: Laravel percent-encodes its token, and Python quotes values. */
+/** Decodes a cookie as a page's script would. Laravel percent-encodes its token, and Python quotes values. */
 export function cookieText(value: string | undefined): string | undefined {
   const bare = value?.replace(/^"(.*)"$/, '$1');
   try {
@@ -31,7 +31,7 @@ export function cookieText(value: string | undefined): string | undefined {
   }
 }
 
-/** What was looked for, for an error message. */
+/** Describes the source for an error message. */
 export function sourceName(source: KeepSource): string {
   if (!('from' in source)) return `JSON value, form field or meta tag "${source.join('.')}"`;
   const kind = { field: 'form field', meta: 'meta tag', header: 'header', cookie: 'cookie' }[source.from];
@@ -46,7 +46,7 @@ function inBody(body: string, keys: readonly string[]): string | undefined {
     return inHtml(body, keys.join('.'), ['field', 'meta']);
   }
   const value = keys.reduce((at, key) => (at as Record<string, unknown> | undefined)?.[key], data);
-  // JSON may hold half a surrogate pair, which no URL can.
+  // JSON may contain a lone surrogate, which cannot be encoded in a URL.
   return typeof value === 'string' || typeof value === 'number' ? String(value).toWellFormed() : undefined;
 }
 
@@ -60,7 +60,7 @@ function inHtml(html: string, name: string, kinds: readonly NamedValue['from'][]
   return namedValues(html).find((found) => found.name === name && kinds.includes(found.from))?.value;
 }
 
-/** The input fields and meta tags of a page, in its order. */
+/** Returns the input fields and meta tags of a page, in document order. */
 export function namedValues(html: string): NamedValue[] {
   const found: NamedValue[] = [];
   const onopentag = (tag: string, { name, value = '', content = '' }: Record<string, string>): void => {

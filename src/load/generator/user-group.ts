@@ -1,33 +1,33 @@
-/** The users that one process plays: who has started, and what each does next. */
-import { defined } from '../base/defined.ts';
-import { placeName, requestName } from './scenario/request-name.ts';
-import type { Scenario, Step, UserRequest } from './scenario/scenario.ts';
-import { machineTime, type Asked } from './asked.ts';
-import { AnswerLate, Connections, type Outcome } from './connections.ts';
+/** The virtual users of one load generator process: logs them in and out, and sends their requests. */
+import { defined } from '../../base/defined.ts';
+import { placeholderName, requestName } from '../scenario/request-name.ts';
+import type { Scenario, Step, UserRequest } from '../scenario/scenario.ts';
+import { machineTime, type RequestRecord } from '../request-record.ts';
+import { ResponseTimeout, Connections, type RequestOutcome } from './connections.ts';
 import { drawStep } from './draw-step.ts';
-import { everybody, type Turn } from './everybody.ts';
-import { LoadUser, type Chance } from './load-user.ts';
-import type { LoadPart } from './messages.ts';
-import { seededRandom } from './seeded-random.ts';
+import { forEachUser, type UserResult } from './for-each-user.ts';
+import { VirtualUser, type Chance } from './virtual-user.ts';
+import type { LoadPart } from '../messages.ts';
+import { seededRandom } from '../../base/seeded-random.ts';
 
-/** "Try again", which those who start or end do; and how often. */
+/** Login and logout requests are retried on this status, this often and with this growing pause in ms. */
 const UNAVAILABLE = 503;
 const TRIES = 5;
 const RETRY_PAUSE = 300;
-/** For how long a user who is told to ask again later does so; ms. */
+/** How long a user keeps retrying after Retry-After responses, in ms. */
 const PATIENCE = 10_000;
 
-/** What was wrong with an answer, or that it stayed away. */
+/** A wrong or missing response. */
 export interface Failure {
   readonly what: string;
   readonly isLate: boolean;
 }
 
-/** An answer as one user sees it. */
-interface Told {
+/** A response as one user sees it. */
+interface SeenResponse {
   readonly failure?: Failure;
   readonly status?: number;
-  /** Seconds after which she is to ask again. */
+  /** The response's Retry-After, in seconds. */
   readonly retryAfter?: number;
   readonly losesCookie: boolean;
 }
@@ -37,11 +37,11 @@ export class UserGroup {
   readonly #host: string;
   readonly #protocol: string;
   readonly #connections: Connections;
-  readonly #users: LoadUser[] = [];
-  /** Those for whom nothing of `start` has worked: they have nothing to end. */
-  readonly #outside = new Set<LoadUser>();
-  /** Those for whom some of it has not. */
-  readonly #unfinished = new Set<LoadUser>();
+  readonly #users: VirtualUser[] = [];
+  /** The users for whom no `start` request has succeeded, and who therefore need no logout. */
+  readonly #outside = new Set<VirtualUser>();
+  /** The users for whom some `start` request has yet to succeed. */
+  readonly #unfinished = new Set<VirtualUser>();
   readonly #random: () => number;
   #sent = 0;
   #turn = 0;
@@ -59,44 +59,53 @@ export class UserGroup {
     return this.#part.scenario;
   }
 
-  /** How many of so many users are played here. */
+  /** Returns how many of `users` users run in this process. */
   shareOf(users: number): number {
     const { part, parts } = this.#part;
     return Math.floor((users + parts - 1 - part) / parts);
   }
 
-  /** Users up to this number start who have not, also those who have tried in vain. @returns what went wrong */
+  /**
+   * Starts the users up to this number, and retries those that have failed before.
+   * @returns the problems
+   */
   async start(users: number): Promise<string[]> {
     const { part, parts, scenario } = this.#part;
     while (this.#users.length < this.shareOf(users)) {
-      const user = new LoadUser(this.#users.length * parts + part + 1, scenario, this.#protocol);
+      const user = new VirtualUser(this.#users.length * parts + part + 1, scenario, this.#protocol);
       this.#users.push(user);
       this.#unfinished.add(user);
       if (scenario.start.length > 0) this.#outside.add(user);
     }
-    return everybody(
+    return forEachUser(
       [...this.#unfinished],
       (user) => this.#enter(user),
       () => this.#isStopped,
     );
   }
 
-  /** Those who have started end. @returns what went wrong */
+  /**
+   * Sends the `end` requests of every started user.
+   * @returns the problems
+   */
   async end(): Promise<string[]> {
     const inside = this.#users.splice(0).filter((user) => !this.#outside.has(user));
     this.#outside.clear();
     this.#unfinished.clear();
-    return everybody(inside, (user) => this.#leave(user));
+    return forEachUser(inside, (user) => this.#leave(user));
   }
 
-  /** One of the first `users` does something. @returns what was wrong with the answer */
+  /**
+   * Sends a request as a random one of the first `users` users.
+   * @returns what was wrong with the response
+   */
   async act(users: number): Promise<Failure | undefined> {
     const user = this.#users[Math.floor(this.#random() * this.shareOf(users))];
     return user && (await this.#ask(user, this.#nextStep(user), users)).failure;
   }
 
-  /** The next of the first `users` does something. If she is told to ask again later, she does. */
-  async actInTurn(users: number): Promise<Omit<Asked, 'due'> | undefined> {
+  /** Sends a request as the next of the first `users` users, and retries it after a Retry-After response. */
+  async actInTurn(users: number): Promise<Omit<RequestRecord, 'due'> | undefined> {
     const user = this.#users[this.#turn % this.shareOf(users)];
     this.#turn += 1;
     if (user === undefined) return undefined;
@@ -123,7 +132,7 @@ export class UserGroup {
     }
   }
 
-  /** Nobody else starts; those who have will end. */
+  /** Starts no further users. Those that have started are still logged out. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -136,12 +145,12 @@ export class UserGroup {
     this.#connections.close();
   }
 
-  #nextStep(user: LoadUser): Step {
+  #nextStep(user: VirtualUser): Step {
     return drawStep(this.#part.scenario.steps, (step) => user.lacks(step) === undefined, this.#random);
   }
 
-  /** She stops at her first problem: later ones would follow from it. */
-  async #enter(user: LoadUser): Promise<Turn> {
+  /** A user stops at the first problem, because later ones would only follow from it. */
+  async #enter(user: VirtualUser): Promise<UserResult> {
     for (const request of this.#part.scenario.start) {
       const { failure } = await this.#askPatiently(user, request);
       if (failure !== undefined) return { problems: [failure.what], hasFailed: true };
@@ -151,11 +160,11 @@ export class UserGroup {
     return { problems: [], hasFailed: false };
   }
 
-  /** A refusal, as of a session that is over, says nothing about her other requests or about other users. */
-  async #leave(user: LoadUser): Promise<Turn> {
+  /** A 4xx response, as for an expired session, says nothing about the user's other requests or about other users. */
+  async #leave(user: VirtualUser): Promise<UserResult> {
     const problems: string[] = [];
     for (const request of this.#part.scenario.end) {
-      // What she never got she need not give back.
+      // A user who never got a value has nothing to give back.
       if (user.lacks(request) !== undefined) continue;
       const { failure, status } = await this.#askPatiently(user, request);
       if (failure === undefined) continue;
@@ -165,7 +174,7 @@ export class UserGroup {
     return { problems, hasFailed: false };
   }
 
-  async #askPatiently(user: LoadUser, request: UserRequest): Promise<Told> {
+  async #askPatiently(user: VirtualUser, request: UserRequest): Promise<SeenResponse> {
     for (let attempt = 1; ; attempt += 1) {
       const told = await this.#ask(user, request, this.#users.length);
       if (told.failure === undefined || told.status !== UNAVAILABLE || attempt === TRIES) return told;
@@ -173,7 +182,7 @@ export class UserGroup {
     }
   }
 
-  async #ask(user: LoadUser, request: UserRequest, users: number): Promise<Told> {
+  async #ask(user: VirtualUser, request: UserRequest, users: number): Promise<SeenResponse> {
     const outcome = await this.#send(user, request, users);
     const told =
       outcome instanceof Error
@@ -182,9 +191,9 @@ export class UserGroup {
             losesCookie: user.losesCookie(outcome),
             ...defined({ status: outcome.status, retryAfter: outcome.retryAfter }),
           };
-    const failed = (what: string): Told => ({
+    const failed = (what: string): SeenResponse => ({
       ...told,
-      failure: { what: `${nameOf(request)}: ${what}`, isLate: outcome instanceof AnswerLate },
+      failure: { what: `${nameOf(request)}: ${what}`, isLate: outcome instanceof ResponseTimeout },
     });
     if (outcome instanceof Error) return failed(outcome.message);
     const { status } = outcome;
@@ -195,9 +204,9 @@ export class UserGroup {
     return lacking === undefined ? told : failed(`the response (${status}) has no ${lacking} to keep`);
   }
 
-  async #send(user: LoadUser, request: UserRequest, users: number): Promise<Outcome> {
+  async #send(user: VirtualUser, request: UserRequest, users: number): Promise<RequestOutcome> {
     const lacking = user.lacks(request);
-    if (lacking !== undefined) return new Error(`no answer has told the user ${placeName(lacking)}`);
+    if (lacking !== undefined) return new Error(`no response has supplied ${placeholderName(lacking)}`);
     const message = user.message(request, this.#host, this.#chance(user.number, users));
     return new Promise((done) => this.#connections.send(message, done));
   }
@@ -205,7 +214,7 @@ export class UserGroup {
   #chance(user: number, users: number): Chance {
     this.#sent += 1;
     const { part, parts, seed, scenario } = this.#part;
-    // All users are in the database, whether or not they have started.
+    // All users exist in the database, whether or not they have started.
     const among = Math.max(2, Math.min(users, scenario.users.count));
     const other = 1 + ((user + Math.floor(this.#random() * (among - 1))) % among);
     return { random: this.#random, unique: `${seed}-${this.#sent * parts + part}`, other };

@@ -1,13 +1,13 @@
-/** Which steps have an answer at all, tried once each before any load. */
+/** Tries each step of a guessed scenario once before any load, to find those that work. */
 import { UserError } from '../base/errors.ts';
 import { chosen } from './scenario/default-scenario.ts';
 import type { Scenario, Step } from './scenario/scenario.ts';
 import type { LoadPart } from './messages.ts';
-import { UserGroup } from './user-group.ts';
+import { UserGroup } from './generator/user-group.ts';
 
 export interface AnsweredSteps {
   readonly answered: readonly Step[];
-  /** What the others said. */
+  /** The problems of the other steps. */
   readonly others: readonly string[];
 }
 
@@ -34,7 +34,10 @@ export async function answeredSteps(about: Omit<LoadPart, 'part' | 'parts'>): Pr
   return { answered, others };
 }
 
-/** Of a scenario that nobody wrote, what has an answer. @throws UserError when nothing has */
+/**
+ * Reduces a guessed scenario to the steps that work.
+ * @throws UserError when none does
+ */
 export async function answeredScenario(scenario: Scenario, url: string): Promise<Scenario> {
   const { answered, others } = await answeredSteps({ scenario, url, seed: Date.now() });
   if (answered.length > 0) return { ...chosen(answered), users: scenario.users };

@@ -1,12 +1,12 @@
-/** What a `Set-Cookie` header says. Pure. */
+/** Parses a `Set-Cookie` header. Pure. */
 
 export interface Cookie {
   readonly name: string;
-  /** Without a value it is to be forgotten. */
+  /** Undefined when the header clears the cookie. */
   readonly value: string | undefined;
 }
 
-/** Servers clear a cookie with a date long ago, mostly 1970; so no clock is needed. */
+/** Servers clear a cookie with a date far in the past, usually 1970, so no clock is needed. */
 const LONG_AGO = Date.UTC(2020, 0);
 
 export function parseCookie(header: string): Cookie {
@@ -14,7 +14,7 @@ export function parseCookie(header: string): Cookie {
   return { name, value: value === '' || isOver(header) ? undefined : value };
 }
 
-/** Max-Age goes before Expires (RFC 6265, 5.3). */
+/** Max-Age takes precedence over Expires (RFC 6265, 5.3). */
 function isOver(header: string): boolean {
   const [, seconds] = /;\s*max-age=(-?\d+)\s*(?:;|$)/i.exec(header) ?? [];
   if (seconds !== undefined) return Number(seconds) <= 0;

@@ -1,4 +1,4 @@
-/** A small generator of numbers from 0 to 1, the same ones for the same seed (mulberry32). */
+/** Returns a small seeded generator of numbers from 0 to 1 (mulberry32). */
 export function seededRandom(seed: number): () => number {
   let state = seed;
   return () => {

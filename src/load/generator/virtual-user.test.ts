@@ -1,9 +1,9 @@
 /** What one user sends: with what she knows, and so that each value stays one value. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseScenario } from './scenario/parse-scenario.ts';
-import type { Answer } from './answer-reader.ts';
-import { LoadUser } from './load-user.ts';
+import { parseScenario } from '../scenario/parse-scenario.ts';
+import type { HttpResponse } from './response-reader.ts';
+import { VirtualUser } from './virtual-user.ts';
 
 const scenario = parseScenario(
   `users:
@@ -18,7 +18,7 @@ steps:
   'test',
 );
 const chance = { random: () => 0.5, unique: 'a-1', other: 9 };
-const answer = (body: string, cookies: string[] = []): Answer => ({
+const answer = (body: string, cookies: string[] = []): HttpResponse => ({
   status: 200,
   cookies,
   body,
@@ -26,7 +26,7 @@ const answer = (body: string, cookies: string[] = []): Answer => ({
 });
 
 test('a user remembers her token and her cookies', () => {
-  const user = new LoadUser(7, scenario);
+  const user = new VirtualUser(7, scenario);
   const [start] = scenario.start;
   const [look, pay] = scenario.steps;
   assert.ok(start && look && pay);
@@ -60,20 +60,20 @@ test('a Host of the scenario or of a step replaces the address', () => {
     'test',
   );
   assert.deepEqual(
-    named.steps.map((step) => new LoadUser(1, named).message(step, '127.0.0.1:80', chance).bytes),
+    named.steps.map((step) => new VirtualUser(1, named).message(step, '127.0.0.1:80', chance).bytes),
     ['GET / HTTP/1.1\r\nhost: shop.test\r\n\r\n', 'GET / HTTP/1.1\r\nhost: api.test\r\n\r\n'],
   );
 });
 
 test("the router's reservation is no session, so to lose it is no loss", () => {
-  const user = new LoadUser(1, scenario);
+  const user = new VirtualUser(1, scenario);
   const [look = assert.fail()] = scenario.steps;
   user.remember(look, answer('', ['holdfast.sid.next=1']));
   assert.equal(user.losesCookie(answer('', ['sid=1', 'holdfast.sid.next=; Max-Age=0'])), false);
 });
 
 test('a cookie that expired long ago is forgotten', () => {
-  const user = new LoadUser(1, scenario);
+  const user = new VirtualUser(1, scenario);
   const [look] = scenario.steps;
   assert.ok(look);
   const old = 'Expires=Thu, 01 Jan 1970 00:00:00 GMT';
