@@ -1,10 +1,9 @@
 #!/usr/bin/env node
-// Runs Holdfast on a Node that can: this one if it is new enough, otherwise the one among its own packages. Compiled
-// code is kept for the next start, which then takes less than half of the time; so nothing else is loaded before that is
-// switched on, and this file is the one that every process of Holdfast is started by.
+// The entry point of every Holdfast process. It uses this Node if it is new enough, and otherwise the one in its own
+// packages. The compile cache more than halves the next start, so nothing else is loaded before it is enabled.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-// As a whole: an older Node lacks what is needed of it only on a newer one.
+// A namespace import is needed because an older Node lacks the functions that are used on a newer one.
 import * as modules from 'node:module';
 import { constants } from 'node:os';
 import { join } from 'node:path';
@@ -15,19 +14,20 @@ const built = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const source = fileURLToPath(new URL('../src/main.ts', import.meta.url));
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
 const hasSource = existsSync(source);
-/** By then a process has loaded what it needs; ms. */
+/** A process has loaded its code after this many ms. */
 const LOADED_AFTER = 5_000;
 
-// Sources are TypeScript, which Node takes since 22.18.
+// The sources are TypeScript, which Node runs since 22.18.
 if (major > 22 || (major === 22 && minor >= 18) || (major >= 20 && !hasSource)) await run();
 else runWith(ownNode());
 
 async function run() {
-  // The user's own folder: in a shared one others could put code there. Without one nothing is kept.
+  // The cache is in the user's own folder, because others could plant code in a shared one. Without such a folder it is
+  // off.
   const { XDG_CACHE_HOME, HOME } = process.env;
   const caches = XDG_CACHE_HOME ?? (HOME === undefined ? undefined : join(HOME, '.cache'));
   if (caches !== undefined) modules.enableCompileCache?.(join(caches, 'holdfast'));
-  // Node writes it when a process ends in order, which a controller or an agent may never do.
+  // Node writes the cache on a clean exit, which a controller or an agent may never have.
   setTimeout(() => modules.flushCompileCache?.(), LOADED_AFTER).unref();
   await import(hasSource ? source : built);
 }
@@ -46,7 +46,7 @@ function ownNode() {
 
 function runWith(node) {
   const child = spawn(node, [fileURLToPath(import.meta.url), ...process.argv.slice(2)], { stdio: 'inherit' });
-  // The terminal signals the child as well; what is sent to this process alone is passed on.
+  // The terminal sends Ctrl-C to the child as well. Signals that reach only this process are forwarded.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.on(signal, () => signal !== 'SIGINT' && child.kill(signal));
   child.on('exit', (code, signal) => {

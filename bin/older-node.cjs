@@ -1,4 +1,4 @@
-// What Node 20 lacks of the language's own library, as Node 22 has it.
+// Polyfills for the standard library features of Node 22 that Node 20 lacks.
 Promise.withResolvers ??= function withResolvers() {
   let resolvers;
   const promise = new this((resolve, reject) => (resolvers = { resolve, reject }));

@@ -1,6 +1,7 @@
 /**
- * Writes what the charts have from the schema of the file: the values of `app` and the definition of App. It also
- * copies the version of package.json into both charts. Run it after a change of either; a test fails when they are stale.
+ * Generates the parts of the charts that follow from the file's schema: the values schema of `app` and the App CRD. It
+ * also copies the version of package.json into both charts. Run it after changing either; a test fails when they are
+ * stale.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
@@ -11,7 +12,7 @@ import { version } from '../src/base/own-build.ts';
 
 const BY = 'Written by scripts/charts.ts.';
 
-/** JSON Schema of the values of the chart `app`: a file for a cluster, and `global`. */
+/** Returns the values schema of the chart `app`: that of a file for a cluster, plus `global`. */
 export function appValuesSchema(): string {
   const schema = withoutConditions(clusterFileSchema());
   const values = {
@@ -23,7 +24,7 @@ export function appValuesSchema(): string {
   return `${JSON.stringify(values, undefined, 2)}\n`;
 }
 
-/** Helm has no words for a condition that fails, so the chart's templates check them. */
+/** Helm's message for a failed conditional schema is useless, so the chart's templates check these instead. */
 function withoutConditions(schema: FileSchema): FileSchema {
   const { oneOf: _oneOf, anyOf: _anyOf, not: _not, ...rest } = schema;
   const { properties, additionalProperties: values, items } = rest;
@@ -41,7 +42,7 @@ function withoutConditions(schema: FileSchema): FileSchema {
   };
 }
 
-/** The definition of App as a template of Helm. */
+/** Returns the App CRD as a Helm template. */
 export function definitionTemplate(): string {
   const definition = appCustomResourceDefinition() as { metadata: object };
   const metadata = { ...definition.metadata, annotations: { 'helm.sh/resource-policy': 'keep' } };
@@ -54,7 +55,7 @@ export function definitionTemplate(): string {
   ].join('');
 }
 
-/** Text in which Helm finds no actions. */
+/** Escapes text so that Helm finds no template actions in it. */
 function escaped(text: string): string {
   return text.replaceAll('{{', '{{ "{{" }}');
 }

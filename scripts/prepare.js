@@ -1,5 +1,5 @@
-// Compiles the package when it is installed by a git URL, for which npm runs `prepare` and not `prepack`. Whoever installs
-// the packages of a checkout, and so calls npm in it, runs the sources.
+// Compiles the package when it is installed from a git URL, for which npm runs `prepare` and not `prepack`. An `npm
+// install` inside a checkout compiles nothing, because a checkout runs from source.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

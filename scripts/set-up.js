@@ -1,5 +1,5 @@
-// What every command of this repository needs, brought about once: the npm packages of the lock file and
-// the Debian packages that Holdfast runs. Plain JavaScript without packages, for whatever Node is there.
+// Installs what every command of this repository needs: the npm packages of the lock file, and the Debian packages that
+// Holdfast runs. It is plain JavaScript without dependencies, so that any Node can run it.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** Node 24 from the packages; what the machine has is only used to get here. */
+/** Node 24 comes from the npm packages. The machine's own Node is only used to get here. */
 export const node = join(root, 'node_modules', 'node', 'bin', 'node');
 
 /** Programs that the product runs, with their Debian packages. */

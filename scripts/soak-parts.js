@@ -1,6 +1,6 @@
 // What `npm run soak` runs, by the names of its parts.
 
-/** For each part where its tests are, and for each count its variable's name and what it is here; see the tests themselves. */
+/** For each part: the paths of its tests, and the counts that they get through environment variables. */
 export const PARTS = {
   app: {
     'src/base/': {},

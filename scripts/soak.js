@@ -26,7 +26,7 @@ const told = Object.values(chosen).flatMap((counts) => Object.keys(counts).map(c
 process.stderr.write(`seed ${seed}${told.map((count) => `, ${count}`).join('')}\n`);
 run(node, [join(root, 'test', 'runner', 'main.ts'), ...wanted]);
 
-/** What the command line says: the parts, the counts by name, the seed. */
+/** Parses the command line into the parts, the counts by name, and the seed. */
 function wishes() {
   const options = ['seed', ...names.map(optionOf)];
   try {

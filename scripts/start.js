@@ -13,7 +13,7 @@ const args = [
   ...process.argv.slice(2),
 ];
 const child = spawn(node, args, { cwd: root, env: environment(), stdio: 'inherit' });
-// Ctrl-C reaches the child by the terminal; it ends everything, and this process ends with it.
+// The terminal sends Ctrl-C to the child, which stops everything. This process then exits with it.
 process.on('SIGINT', () => undefined);
 for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
 child.on('exit', (code) => process.exit(code ?? 1));

@@ -1,4 +1,4 @@
-// `npm test [-- PATTERN...]`: everything that must hold, or the test files with one of the patterns in their path.
+// `npm test [-- PATTERN...]` runs the linter and all tests, or only the test files whose path contains a pattern.
 import { join } from 'node:path';
 import { installPackages, node, root, run } from './set-up.js';
 

@@ -1,4 +1,4 @@
-/** The test cluster itself: what the other tests lean on. It uses names and addresses of its own. */
+/** Tests the test cluster itself, which the other tests rely on. It uses its own names and addresses. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

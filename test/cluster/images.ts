@@ -10,7 +10,7 @@ import { cacheFolder, clusterFolder, repository, runScript } from './run-script.
 
 /** Paths of OCI archives; each holds the image that is named here. */
 export interface ImageArchives {
-  /** What the others stand on; for the nodes to have from the start. */
+  /** The base layers of the other images, which the nodes get at startup. */
   readonly bases: string;
   /** `localhost/holdfast:test` */
   readonly holdfast: string;
@@ -102,7 +102,7 @@ async function build(options: readonly string[]): Promise<string> {
   return folder;
 }
 
-/** Of everything that can make a difference to an image; tests can't. */
+/** Hashes everything that can affect an image. Tests cannot. */
 async function contentHash(): Promise<string> {
   const hash = createHash('sha256');
   for (const source of SOURCES)

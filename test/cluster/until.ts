@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Between two looks; ms. Most of them are requests to an API server that has enough to do. */
+/** The polling interval, in ms. Most polls are requests to an API server that is already busy. */
 const PAUSE = 150;
 
 /** Returns when the condition holds; throws an Error that names it after `timeoutMs`. */

@@ -2,7 +2,7 @@
 import { chromium, type Browser, type Page } from 'playwright-core';
 
 const PROGRAM = '/usr/bin/chromium';
-/** How long the page may take for whatever is waited for; ms. */
+/** The timeout for anything that the page is waited for, in ms. */
 const PAGE_TIMEOUT = 15_000;
 
 export interface OpenPage extends AsyncDisposable {

@@ -1,4 +1,6 @@
-/** The example as a newcomer meets it: brought up, used over HTTP and in a browser, ended, brought up again. */
+/**
+ * Uses the example as a newcomer would: starts it, uses it over HTTP and in a browser, stops it, and starts it again.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Entry } from '../../src/ledger/entry.ts';
@@ -37,7 +39,7 @@ test('the example comes up with one command, is used, and keeps its data over do
       service.name,
     );
 
-  // The first of them to be ready owned everybody for a moment.
+  // The first instance to be ready owned all users for a moment.
   await statusWhen(app, 'login is at rest', ({ services }) =>
     services.some(
       ({ copies, instances }) =>
@@ -49,7 +51,7 @@ test('the example comes up with one command, is used, and keeps its data over do
   const second = await client.get<{ calls: number; instance: string }>('/login/session');
   assert.deepEqual([first.calls, second.calls], [1, 2], 'calls count up');
   assert.equal(first.instance, second.instance, 'a member stays with an instance');
-  // Each user gets a second owner after the first, a part of all at a time.
+  // Backup owners are assigned after the owners, a batch of slots at a time.
   await eventually('somebody else has a copy', async () => {
     const { owner, servedBy, second: other } = await explained(app);
     assert.deepEqual([owner, servedBy], [first.instance, first.instance]);

@@ -1,27 +1,27 @@
 /**
- * Members of the example who pay each other, and look whether what they were told is there: each payment has words of
- * its own, which must come back from whichever instance answers, of whichever version.
+ * Members of the example who pay each other and check that each acknowledged payment exists. Each payment has a unique
+ * text, which every instance of either version must return.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Pool } from 'undici';
 import type { Transfer } from '../../examples/community/community/transfers.ts';
 import type { Session } from './session-load.ts';
 
-/** As long as any answer may take before it counts as failed; ms. */
+/** A response that takes longer than this counts as failed, in ms. */
 const ANSWER_TIMEOUT = 15_000;
 
 interface Options {
   readonly url: string;
   readonly sessions: readonly Session[];
-  /** Pause of a member after each payment; ms. */
+  /** A member's think time after each payment, in ms. */
   readonly think: number;
 }
 
 /** Goes on until it is ended. */
 export class PaymentLoad {
-  /** Answers other than the right one, in words. */
+  /** Descriptions of the wrong responses. */
   readonly failed: string[] = [];
-  /** The words of all payments that were acknowledged. */
+  /** The texts of all acknowledged payments. */
   readonly paid: string[] = [];
   readonly #pool: Pool;
   readonly #end = new AbortController();

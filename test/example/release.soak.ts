@@ -1,6 +1,6 @@
 /**
- * A release of the example that gives a column another name, while members use it: the new name is added, both versions
- * work with both, and the old name goes when no instance of the version before is left.
+ * Releases a column rename in the example under load. The new column is added, both versions work with both columns,
+ * and the old one is dropped when no instance of the old version is left.
  */
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
@@ -18,7 +18,7 @@ import { logIn, SessionLoad } from './session-load.ts';
 import { BETWEEN, CHANGED_CODE, codeOfBoth, RELEASE_FILES } from './version-before.ts';
 
 const MEMBERS = 20;
-/** A member does two things in this time; ms. */
+/** A member makes two requests in this many ms. */
 const THINK = 500;
 const LOOK_INTERVAL = 5;
 
@@ -73,7 +73,7 @@ test('a release with an expand and a contract fails no request', async (t) => {
   );
 });
 
-/** Looks all the time whether any instance that runs now still does. */
+/** Keeps checking whether any of the current instances is still running. */
 function watchOld(app: AppFolder): { end(): Promise<number> } {
   const old = Object.entries(app.pids()).flatMap(([id, pid]) =>
     /^(?:login|community)-/.test(id) ? [pid] : [],

@@ -1,4 +1,4 @@
-/** A plain HAProxy before the same instances, as somebody without Holdfast would write it: no user stays anywhere. */
+/** A plain round-robin HAProxy in front of the same instances, without sticky sessions, as a negative control. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

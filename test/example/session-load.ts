@@ -1,7 +1,7 @@
 /**
- * Members of the example who go on using it, and the checker of their sessions. Login counts the calls
- * of each session in its memory, and every member knows the number that must come next, or the few that may when
- * requests have failed: a session that was lost, began anew or exists twice shows at once.
+ * Members who keep using the example, and the checker of their sessions. The login service counts each session's calls
+ * in memory. Every member knows the next count, or the few that are possible after failed requests, so a session that
+ * was lost, recreated or duplicated shows at once.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Pool } from 'undici';
@@ -30,12 +30,12 @@ export interface Finding {
 export interface LoadOptions {
   readonly url: string;
   readonly sessions: readonly Session[];
-  /** Pause of a member between two requests; ms. */
+  /** A member's think time, in ms. */
   readonly think: number;
 }
 
 const CONNECTIONS = 200;
-/** As long as any answer may take before it counts as failed; ms. */
+/** A response that takes longer than this counts as failed, in ms. */
 const ANSWER_TIMEOUT = 15_000;
 /** Login lets at most a hundred wait for their password to be checked. */
 const LOG_INS_AT_ONCE = 50;
@@ -57,7 +57,7 @@ export async function logIn(url: string, emails: readonly string[], password: st
   return sessions;
 }
 
-/** Goes on until it is ended. Members whose session is gone stop: what follows says nothing new. */
+/** Runs until it is stopped. A member whose session is lost stops, because later requests would show nothing new. */
 export class SessionLoad {
   /** Broken connections, and answers other than 2xx that do not say that the session is gone. */
   readonly failed: Finding[] = [];

@@ -1,7 +1,7 @@
 /**
- * What Holdfast is for: a thousand members go on working while instances come and go, and one is killed. Every answer
- * is checked, and so is the checker: before a router without owners it must find sessions lost. The same with a login
- * that does not hand over: users stay until the drain time.
+ * The main promise: a thousand members keep working while instances come and go and one is killed. Every response is
+ * checked. So is the checker, which must find lost sessions behind a round-robin router. The same runs without handoff,
+ * where users stay until the drain times out.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -22,9 +22,9 @@ const membersNamed = (name: string, count: number): string[] =>
 const MEMBERS = membersNamed('member', 1_000);
 /** They log in when there are four instances, so that those which leave have members. */
 const NEWCOMERS = membersNamed('newcomer', 200);
-/** Two instances are replaced one after the other, and each is left by its users first; ms. */
+/** The time for two instances to be drained and replaced one after the other, in ms. */
 const CHANGED_WITHIN = 60_000;
-/** A member asks login and community once each in this time; ms. */
+/** A member sends one request each to login and community in this many ms. */
 const THINK = 2_000;
 /** scrypt of the password with 16 zero bytes at the least cost: a thousand log-ins are not the test. */
 const CHEAP_HASH = `$scrypt$ln=4,r=8,p=1$${'A'.repeat(22)}$VnIs26vEN5b2eubhb5OHRxEn4rNWGr1n44VFpcCm9b8`;
@@ -137,7 +137,7 @@ async function bringUp(app: AppFolder): Promise<string> {
   return url;
 }
 
-/** Every session is at two instances, and nothing is under way. */
+/** Whether every session has a replica and no change is in progress. */
 function isWhole({ state, services }: Status): boolean {
   const { alone, incomplete } = services.find(({ name }) => name === 'login')?.copies ?? {};
   return state === 'ready' && alone === 0 && incomplete === 0;
@@ -152,8 +152,8 @@ async function everybodyAnswered(load: SessionLoad): Promise<void> {
 }
 
 /**
- * Asks for a change, and waits until the service `login` is as wanted with `count` instances.
- * @returns when each instance that left had to be gone at the latest; ms since the epoch
+ * Requests a change, and waits until `login` has `count` ready instances.
+ * @returns the drain deadline of each instance that left, in ms since the epoch
  */
 async function leaveTimes(app: AppFolder, verb: string[], count: number): Promise<Map<string, number>> {
   const client = controlClient(controlSocket(app.state));

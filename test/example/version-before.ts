@@ -1,13 +1,13 @@
 /**
- * The example as it was before its last release, which gives a column another name: code that knows the old name only,
- * and no files of that release.
+ * Reconstructs the example as it was before its last release, which renames a column: code that knows only the old
+ * name, and none of that release's migrations.
  */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
 /** The file of the code that the release changes, in the folder of the example. */
 export const CHANGED_CODE = 'community/transfers.ts';
-/** Its files: what the version before survives, a backfill of what that version has written, and what it does not survive. */
+/** The release's migrations: an expand, a backfill of the old version's rows, and a contract. */
 export const RELEASE_FILES = ['V4__purpose.sql', 'V5__old_purposes.sql', 'V6__no_memo.sql'] as const;
 /** A version between those of both. */
 export const BETWEEN = 'V3.1';

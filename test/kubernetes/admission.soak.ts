@@ -1,4 +1,7 @@
-/** An application where admission changes what is applied, as GKE Autopilot, Kyverno and Istio do: it gets Ready, and is left alone. */
+/**
+ * Under admission webhooks that mutate objects, as GKE Autopilot, Kyverno and Istio do, an application becomes Ready
+ * and is then left alone.
+ */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RESOURCE_TYPES, type KubeObject } from '../../src/kube/kube-object.ts';

@@ -17,7 +17,7 @@ interface ConfigMap extends KubeObject {
 }
 
 const namespace = `api-${randomBytes(4).toString('hex')}`;
-/** Long, for a machine that does much else; ms. */
+/** A generous timeout for a busy machine, in ms. */
 const REACTION = 60_000;
 let cluster: TestCluster;
 let connection: KubeConnection;

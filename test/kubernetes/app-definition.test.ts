@@ -1,4 +1,4 @@
-/** What a real API server says to Apps, right and wrong, and to the objects of the charts. */
+/** Tests valid and invalid Apps, and the charts' objects, against a real API server. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -1,7 +1,6 @@
 /**
- * One application on a cluster from its installation to its removal, with members who use it all the time. There is one of
- * each thing that may happen; the soak has the long drills of each in the files beside this one. Each test goes on from
- * the one before.
+ * Follows one application on a cluster from installation to removal, under constant load. It has one test of each kind
+ * of event, and the soak files next to it have the long versions. Each test continues from the previous one.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -31,9 +30,9 @@ import { Writer } from './support/writer.ts';
 /** Each of them asks login and community once in `THINK` ms. */
 const MEMBERS = crew(0, 40);
 const THINK = 4_000;
-/** Of one command of Helm, on a machine that is busy with something else. */
+/** The timeout of one Helm command on a busy machine. */
 const TIMEOUT = '--timeout=360s';
-/** Until whatever was done to a part is mended; ms. */
+/** How long recovery from a fault may take, in ms. */
 const MENDED_WITHIN = 240_000;
 
 interface Values {
@@ -80,7 +79,7 @@ describe('an application on a cluster', () => {
   };
   const remove = ({ metadata }: Pod): Promise<void> =>
     app.client.remove(RESOURCE_TYPES.Pod, { namespace: app.namespace, name: metadata.name });
-  /** Everything is there and at rest, and nobody has noticed anything. */
+  /** Checks that everything has settled, and that no user has noticed anything. */
   const nobodyNoticed = async (): Promise<void> => {
     await app.quiet(MENDED_WITHIN);
     await everybodyAnswers(load);

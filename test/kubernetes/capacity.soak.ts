@@ -8,7 +8,7 @@ import { startHoldfast } from './support/holdfast.ts';
 import { shopFolder } from './support/shop-folder.ts';
 
 const SCENARIO = new URL('../../examples/community/capacity.yaml', import.meta.url);
-/** A pod is started, and on a busy machine everything takes its time; ms. */
+/** This allows for starting a pod on a busy machine, in ms. */
 const VERB_TIMEOUT = 400_000;
 
 test('a slow statement is named as the limit, without its values, and of several servers the primary is watched', async () => {

@@ -1,4 +1,4 @@
-/** The charts of Holdfast and of applications on a real API server: installed, changed, removed, and the rights they give. */
+/** Installs, changes and removes both charts on a real API server, and checks the permissions that they grant. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { valueAt } from '../../src/base/raw-value.ts';
@@ -78,7 +78,7 @@ test('the controller may do its work in the namespace that it is given, and noth
     assert.ok(await may('default', 'list', 'nodes'));
     for (const what of ['pods', 'persistentvolumeclaims', 'apps.holdfast.dev'])
       assert.ok(!(await may('strict', 'delete', what)), what);
-    // It hands rights to routers, and can hand over none that it lacks.
+    // The controller grants permissions to the routers, and cannot grant any that it lacks itself.
     const role = (rule: object): object => ({
       apiVersion: 'rbac.authorization.k8s.io/v1',
       kind: 'Role',

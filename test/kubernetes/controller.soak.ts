@@ -1,4 +1,4 @@
-/** The controller's own faults, and what is done to its objects by hand. One installed application serves most tests. */
+/** Tests faults of the controller, and manual changes to its objects. Most tests share one installed application. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -31,17 +31,17 @@ import { assertUnharmedIn, crew, startLoad } from './support/members.ts';
 import { loadUnderTags } from './support/more-tags.ts';
 import { ownedObjects, stateOf, versionsOf, watchSecrets, type State } from './support/state.ts';
 
-/** For how long nothing may happen while nothing is to be done. */
+/** For this many ms an idle controller must write nothing. */
 const REST = 15_000;
-/** Processor time of a leader in that time; it is 20 ms where this was written. */
+/** The CPU time that an idle leader may use in that period, in ms. About 20 ms is usual. */
 const REST_CPU = 500;
-/** Whatever the controller does by itself, without waiting for pods; ms. */
+/** How long the controller may take for anything that does not wait for pods, in ms. */
 const REACTION = 60_000;
-/** How long the API server is away; ms. */
+/** How long the API server is down, in ms. */
 const AWAY = 60_000;
 const KILLS = inSoak(20, 5);
 const FIFTH = KILLS / 5;
-/** Until an autoscaler has figures of new pods, which changes its status and then the App's; ms. */
+/** How long an autoscaler may take to get metrics of new pods, which changes its status and then the App's, in ms. */
 const MEASURED_WITHIN = 120_000;
 
 type Scaler = KubeObject & { readonly status?: { readonly conditions?: readonly Condition[] } };
@@ -71,7 +71,7 @@ function releaseOf(tag: string): Change {
 describe('the controller', () => {
   let holdfast: Holdfast;
   let app: Community;
-  /** Of the application as at first. */
+  /** The application's initial state. */
   let calm: State;
   before(async () => {
     holdfast = await startHoldfast();
@@ -132,7 +132,7 @@ describe('the controller', () => {
 
   soak('writes nothing and has no work while nothing changes', async () => {
     const leading = await leadingPod();
-    /** What is written while something goes on, and the processor time that it takes; ms. */
+    /** Returns what the controller writes during `during`, and its CPU time in ms. */
     const measured = async (during: () => Promise<void>): Promise<{ written: string[]; cpu: number }> => {
       const [start, before, used] = [Date.now(), await versionsOf(app), await cpuTime(leading)];
       await during();
@@ -157,7 +157,7 @@ describe('the controller', () => {
     assert.deepEqual(quiet.written, []);
     assert.ok(quiet.cpu < REST_CPU, `${quiet.cpu} ms of processor time in ${REST} ms without a change`);
 
-    // That all of it could be seen: somebody edits again and again.
+    // As a negative control, repeated edits must show up in both figures.
     const busy = await measured(async () => {
       const used = await cpuTime(leading);
       await app.until('the controller has worked', REACTION, async () => {

@@ -1,4 +1,4 @@
-/** An application as frameworks make them, on a cluster: a command of its own migrates, and a worker listens to nobody. */
+/** Runs a framework-style application on a cluster, with its own migration command and a worker. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { version } from '../../src/base/own-build.ts';
@@ -12,7 +12,7 @@ import { startHoldfast, type Holdfast, type TestNamespace } from './support/hold
 import { loadWithFile } from './support/more-tags.ts';
 import { onCluster } from './support/shop-folder.ts';
 
-/** On a machine that is busy with something else too; ms. */
+/** A timeout for a busy machine, in ms. */
 const READY_WITHIN = 240_000;
 const NAME = 'notes';
 

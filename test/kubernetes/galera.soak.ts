@@ -1,6 +1,6 @@
 /**
- * An App whose database is a Galera cluster, under clients that write to its one address and remember what they were told. It
- * needs a test cluster of its own. Each test goes on from the one before.
+ * Runs an App on Galera while clients write to its one address and record each outcome. It needs a test cluster of its
+ * own. Each test continues from the previous one.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
@@ -15,7 +15,7 @@ import { ReplicatedApp } from './support/replicated-app.ts';
 const SERVERS = 3;
 const ENDS = Number(process.env['HOLDFAST_GALERA_ENDS'] ?? 20);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-/** Between the first and the last pod that is killed; ms. */
+/** The time between the first and the last kill, in ms. */
 const SPREAD = [0, 50, 500, 2_000];
 
 describe('a Galera cluster', () => {
@@ -32,7 +32,7 @@ describe('a Galera cluster', () => {
   });
   after(() => resources.disposeAsync());
 
-  /** How long writes waited is told, not judged. */
+  /** The write pause is reported, but not asserted. */
   async function under(t: TestContext, change: () => Promise<void>): Promise<void> {
     const since = performance.now();
     await change();
@@ -74,7 +74,7 @@ describe('a Galera cluster', () => {
       await app.well(SERVERS);
     }));
 
-  /** In any order. Who has ended before is back when the last one ends, or not. */
+  /** Kills all pods in random order. The first may or may not be back when the last one dies. */
   async function killAll(random: Random): Promise<void> {
     const pods = (await app.pods()).map(({ metadata }) => metadata);
     const spread = random.pick(SPREAD);

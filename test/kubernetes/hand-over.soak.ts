@@ -1,7 +1,7 @@
 /**
- * A service that hands its sessions over, on the cluster, under load while its instances come, go and die. What every
- * test asserts: no acknowledged write is lost, no request is run twice, and nothing fails but what an instance that was
- * killed would have answered, and what has waited in vain for a controller.
+ * Tests session handoff on a cluster, under load, while instances come, go and die. Every test asserts that no
+ * acknowledged write is lost and no request runs twice. A request may fail only if it was at a killed instance, or
+ * timed out waiting for a controller.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
@@ -18,9 +18,9 @@ import { killIn } from './support/pod-processes.ts';
 
 const USERS = 200;
 const ANSWERED_WITHIN = 60_000;
-/** Longer than the 3 s after which somebody who stands still is replaced; ms. */
+/** This is longer than the 3 s after which an unresponsive instance is replaced, in ms. */
 const STANDS_STILL = 4_500;
-/** Of a warm-up; on a machine that is busy some fall into one. */
+/** The steps of a warm-up. On a busy machine some of them merge. */
 const STEPS = 10;
 
 describe('sessions that are handed over', () => {
@@ -45,7 +45,7 @@ describe('sessions that are handed over', () => {
   });
   after(() => resources.disposeAsync());
 
-  /** What failed since; tells how it went. */
+  /** Returns the failures since `began`, and reports the figures. */
   const failedSince = (t: TestContext, what: string, began: number): string[] => {
     const latencies = load.latencies(began, Date.now());
     const failed = load.failures.filter(({ at }) => at >= began);
@@ -131,7 +131,7 @@ describe('sessions that are handed over', () => {
       assert.deepEqual(load.lost, []);
     });
 
-  /** Who dies or stands still while slots move from two instances to a third. */
+  /** These faults hit while slots move from two instances to a third. */
   const cuts: Readonly<Record<string, (old: ReadonlySet<string>) => Promise<void>>> = {
     'the source dies': async (old) => killIn(await app.podIn(old), 'notes.ts'),
     'the target dies': async (old) => killIn(await app.podBeside(old), 'notes.ts'),
@@ -176,7 +176,7 @@ describe('sessions that are handed over', () => {
     await app.whole(4);
     const whole = Date.now();
     failedSince(t, 'another controller', began);
-    // Slots that were just moving stand still until there is a controller, which takes longer on a busy machine.
+    // Slots that were moving are blocked until there is a controller again, which takes longer on a busy machine.
     assert.deepEqual(
       load.failures.filter((failure) => failure.at >= began && !hasWaitedInVain(failure, whole)),
       [],

@@ -22,7 +22,7 @@ const REACTION = 60_000;
 describe('HTTPS at the routers', () => {
   let holdfast: Holdfast;
   let app: Community;
-  /** Of the routers' Service. */
+  /** The address of the routers' Service. */
   let address: string;
   before(async () => {
     holdfast = await startHoldfast({ nodes: 1 });

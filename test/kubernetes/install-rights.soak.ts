@@ -1,4 +1,6 @@
-/** The rights of the controller and of the routers, compared with what the API server was really asked for. */
+/**
+ * Compares the RBAC permissions of the controller and the routers with the requests that the API server has audited.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { kubeconfigConnection } from '../../src/kube/kubeconfig.ts';
@@ -13,12 +15,13 @@ import { ownedObjects } from './support/state.ts';
 
 const NAMESPACE = 'install-rights';
 const ROUTER_USER = `system:serviceaccount:${NAMESPACE}:community-router`;
-/** Until everything that nobody wants any more is gone; ms. */
+/** How long removing the obsolete objects may take, in ms. */
 const GONE = 90_000;
 
 /**
- * Needed without being asked for here: where owner references are protected, an owner's finalizers; what the
- * routers are given, since nobody can give a right that he lacks; and what a dead node, or a database with several servers, asks for.
+ * These permissions are needed although this test never uses them: an owner's finalizers where owner references are
+ * protected, the routers' permissions (which the controller must hold to grant them), and those for a dead node or a
+ * database with several servers.
  */
 const UNASKED = [
   'delete /pods',
@@ -84,7 +87,7 @@ test('the controller and the routers have the rights that they use, and no other
       )
       .map(({ user, verb, resource }) => `${user} may not ${verb} ${resource}`);
   assert.deepEqual(await refused(), []);
-  // That a refusal would have been seen: one is brought about with the controller's own token.
+  // As a negative control, a denied request is made with the controller's own token.
   await assert.rejects(
     withControllersToken(holdfast, (client) => client.remove(RESOURCE_TYPES.Node, { name: 'x' })),
     isForbidden,

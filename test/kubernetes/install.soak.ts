@@ -1,4 +1,4 @@
-/** The two charts as a user of Helm lives with them: install, upgrade, rollback, uninstall, with Helm 4 and Helm 3. */
+/** Uses both charts as a Helm user would: install, upgrade, rollback and uninstall, with Helm 4 and Helm 3. */
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -25,20 +25,20 @@ import { assertUnharmedIn, PASSWORD, startLoad } from './support/members.ts';
 import { loadUnderTags } from './support/more-tags.ts';
 import { PodHistory } from './support/pod-history.ts';
 
-/** As long as a release may take that nothing is wrong with, on a busy machine. */
+/** How long a healthy release may take on a busy machine. */
 const TIMEOUT = '--timeout=240s';
 /** Until the controllers are gone, or there again. */
 const ROLLOUT = '--timeout=180s';
-/** Until everything that is removed is gone; ms. */
+/** How long the removal of objects may take, in ms. */
 const GONE = 120_000;
-/** `health.start` of a version that does not get ready, and what it has beyond that; ms. */
+/** The `health.start` of a version that never becomes ready, and the controller's margin on top of it, in ms. */
 const START = 5_000;
 const RELEASE_MARGIN = 30_000;
-/** With what Helm, the pod that waits and the way back take, on a machine that does much else; ms. */
+/** This adds the time for Helm, the waiting pod and the rollback on a busy machine, in ms. */
 const NOTICED_WITHIN = START + RELEASE_MARGIN + 120_000;
 const MEMBERS = ['alice@example.org', 'bob@example.org', 'carol@example.org'];
 
-/** Until an Event can be read; ms. */
+/** How long an Event may take to appear, in ms. */
 const EVENT_WITHIN = 30_000;
 
 type Tree = Record<string, unknown>;
@@ -125,7 +125,7 @@ describe('an installation with Helm', () => {
     return left;
   };
 
-  /** Installed, tested, and upgraded to an image that there is not: nobody notices, and it is taken back. */
+  /** Installs, tests, and upgrades to a missing image. Users notice nothing, and the release is rolled back. */
   const assertInstalls = async (version: HelmVersion, app: Community): Promise<void> => {
     await must(version, installation(app), values());
     await assertReady(app);

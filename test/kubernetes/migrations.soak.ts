@@ -119,7 +119,7 @@ describe('migrations on a cluster', () => {
     assert.deepEqual(await query(app, 'SELECT id FROM towns'), []);
   });
 
-  // Alone: an application that starts beside it takes the processors of those whose requests must not fail.
+  // This test runs alone, because another application's start would take the CPUs from requests that must not fail.
   it('applies each once when its pod is evicted in the middle', async () => {
     const load = await startLoad(await app.url(), crew(0, 50));
     try {

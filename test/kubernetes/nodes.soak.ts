@@ -51,7 +51,10 @@ describe('nodes under load', () => {
     const object = await app.client.get<Node>(RESOURCE_TYPES.Node, { name: node });
     return object !== undefined && conditionOf(object, 'Ready')?.status === 'True';
   };
-  /** Until Kubernetes has noticed. @returns when, in ms since the epoch */
+  /**
+   * Waits until Kubernetes has noticed.
+   * @returns when, in ms since the epoch
+   */
   const noticed = async (node: string): Promise<number> => {
     await until(`${node} is not Ready`, 90_000, async () => !(await isNodeReady(node)));
     return Date.now();
@@ -83,7 +86,7 @@ describe('nodes under load', () => {
       (await app.pods()).every((pod) => pod.metadata.deletionTimestamp === undefined),
     );
   };
-  /** The router on one node: what is before the routers notices a dead one by itself, at its own pace. */
+  /** Uses the router on one node directly, because a load balancer detects a dead router at its own pace. */
   const routerOn = async (node: string): Promise<string> =>
     `http://${(await app.readyPod('router', (pod) => nodeOf(pod) === node)).status?.podIP}:8080`;
   const nodesOfInstances = async (): Promise<Map<string, string>> =>
@@ -236,7 +239,9 @@ describe('nodes under load', () => {
     }
   });
 
-  /** Kubernetes' controllers are frozen when there is one more that is not Ready yet: nobody hears that it is. */
+  /**
+   * Freezes Kubernetes' controllers while a new instance is not Ready yet, so that its readiness is never published.
+   */
   const untoldInstance = async (): Promise<{ name: string; before: Set<string> }> => {
     const { cluster } = holdfast;
     for (let tries = 0; tries < 5; tries += 1) {
@@ -289,7 +294,7 @@ describe('nodes under load', () => {
     }
   });
 
-  /** Who has a session on a node. */
+  /** Returns the users who have a session on a node. */
   async function guestsOf(load: SessionLoad, node: string): Promise<Set<string>> {
     const nodes = await nodesOfInstances();
     const homes = [...homesOf(load.sessions)];
@@ -297,7 +302,7 @@ describe('nodes under load', () => {
   }
 });
 
-/** For so long at most may requests that any instance can answer fail when one is lost without a word; ms. */
+/** When an instance is lost silently, requests that any instance could serve may fail for this many ms at most. */
 const SHORT = 10_000;
 
 function lastAfter(findings: SessionLoad['failed'], begun: number): number {

@@ -1,4 +1,4 @@
-/** `capacity` and `drill` with `--context`: what they say, whom they refuse, and that nothing of them is left. */
+/** Tests `capacity` and `drill` with `--context`: their reports, their refusals and their cleanup. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
@@ -17,34 +17,34 @@ import { shopFolder } from './support/shop-folder.ts';
 const SCENARIO = new URL('../../examples/community/capacity.yaml', import.meta.url);
 /** Members that the scenario adds. */
 const USERS = 300;
-/** A pod is started, and on a busy machine everything takes its time; ms. */
+/** This allows for starting a pod on a busy machine, in ms. */
 const VERB_TIMEOUT = 400_000;
-/** A pod that nobody asks any more ends after 25 s, and its Job goes 30 s later; ms. */
+/** An abandoned load pod exits after 25 s, and its Job is deleted 30 s later. The value is in ms. */
 const GONE_WITHIN = 150_000;
 
 /** What each drill moves, as `kindsOf` tells it. */
 const MOVED = {
-  'kill-instance': /^has ended, is new$/,
-  restart: /^has ended, is new$/,
+  'kill-instance': /^has stopped, is new$/,
+  restart: /^has stopped, is new$/,
   'kill-migrator': /^migrator was killed$/,
   'kill-ledger': /^$/,
   'kill-database': /^$/,
   'kill-controller': /^$/,
   // Kubernetes chooses the pod that goes.
-  scale: /^(has ended, is new)?$/,
-  'drain-node': /^has ended, is new$/,
-  'kill-primary': /^takes the writes$/,
-  'freeze-primary': /^takes the writes$/,
+  scale: /^(has stopped, is new)?$/,
+  'drain-node': /^has stopped, is new$/,
+  'kill-primary': /^is the primary$/,
+  'freeze-primary': /^is the primary$/,
   'fill-disk': /^$/,
-  'kill-servers': /^(takes the writes)?$/,
-  'lose-disk': /^re-cloned, takes the writes$/,
+  'kill-servers': /^(is the primary)?$/,
+  'lose-disk': /^is the primary, re-cloned$/,
 } as const;
 
 /** Without names and figures, and without instances that only have another share of the users. */
 function kindsOf(moved: readonly string[]): string {
   const kinds = moved
-    .filter((text) => !text.includes('runs on'))
-    .map((text) => /has ended|is new|migrator was killed|takes the writes|re-cloned/.exec(text)?.[0] ?? text);
+    .filter((text) => !text.includes('keeps running'))
+    .map((text) => /has stopped|is new|migrator was killed|is the primary|re-cloned/.exec(text)?.[0] ?? text);
   return [...new Set(kinds)].toSorted().join(', ');
 }
 
@@ -106,7 +106,7 @@ describe('capacity and drill on a cluster', () => {
       const { lost, wrong, lostSessions, notBack, failed, moved, requests } = drilled;
       const said = stdout.slice(0, 2_000) + stderr;
       // Answers that take too long are a failure, too, but on a busy machine they are the machine's.
-      const notLate = failed.filter(({ what }) => !what.includes('no answer within'));
+      const notLate = failed.filter(({ what }) => !what.includes('no response within'));
       assert.deepEqual([lost, wrong, lostSessions, notLate, notBack], [[], [], [], [], undefined], said);
       assert.equal(code, failed.length === 0 ? 0 : 1, said);
       assert.match(kindsOf(moved), MOVED[name], said);

@@ -1,4 +1,6 @@
-/** Releases under load: nobody loses a session or an answer, and what doesn't get ready takes itself back. */
+/**
+ * Tests releases under load. No session or request is lost, and a release that does not become ready is rolled back.
+ */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, it } from 'node:test';
 import type { Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
@@ -12,7 +14,7 @@ import { loadUnderTags } from './support/more-tags.ts';
 import { PodHistory } from './support/pod-history.ts';
 import { routersSay } from './support/routers-say.ts';
 
-/** `health.start` of a version that never gets ready, and what it has beyond that; ms. */
+/** The `health.start` of a version that never becomes ready, and the controller's margin on top of it, in ms. */
 const START = 5_000;
 const RELEASE_MARGIN = 30_000;
 
@@ -39,7 +41,7 @@ describe('a release under load', () => {
   after(() => example?.[Symbol.asyncDispose]());
   afterEach((context) => routersSay(context, app));
 
-  /** The release is in force, and nobody leaves any more. */
+  /** Waits until the release is active and no instance is draining. */
   const settled = async (): Promise<void> => {
     await app.ready();
     await app.until('the old instances are gone', 120_000, async () => (await app.pods()).every(isSettled));

@@ -1,6 +1,6 @@
 /**
- * An App whose database has several servers, under clients that write to its one address and remember what they were told. Its
- * servers are killed, cut off and replaced: nothing that was acknowledged is lost. It needs a test cluster of its own.
+ * Runs an App with a replicated database while clients write to its one address and record each outcome. Its servers
+ * are killed, partitioned and replaced, and no acknowledged write is lost. It needs a test cluster of its own.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
@@ -32,7 +32,7 @@ describe('a database with several servers', () => {
     await holdfast?.[Symbol.asyncDispose]();
   });
 
-  /** How long writes waited is told, not judged. */
+  /** The write pause is reported, but not asserted. */
   async function under(t: TestContext, change: () => Promise<void>): Promise<void> {
     const since = performance.now();
     await change();

@@ -9,7 +9,7 @@ import { until } from '../cluster/until.ts';
 import { askAs } from '../routing/load.ts';
 import { startHoldfast, type Holdfast, type TestNamespace } from './support/holdfast.ts';
 
-/** On a machine that is busy with something else too; ms. */
+/** A timeout for a busy machine, in ms. */
 const WITHIN = 240_000;
 const NAME = 'notes';
 

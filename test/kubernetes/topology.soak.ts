@@ -1,6 +1,6 @@
 /**
- * An App whose database changes from each topology to the others by its spec alone, under clients that write to its one address and
- * remember what they were told. It needs a test cluster of its own. Each test goes on from the one before.
+ * Changes an App's database between all topologies through its spec alone, while clients write to its one address and
+ * record each outcome. It needs a test cluster of its own. Each test continues from the previous one.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
@@ -26,7 +26,7 @@ describe('the topology of a database', () => {
   });
   after(() => resources.disposeAsync());
 
-  /** How long writes waited is told, not judged. */
+  /** The write pause is reported, but not asserted. */
   async function under(t: TestContext, change: () => Promise<void>): Promise<void> {
     const since = performance.now();
     await change();

@@ -1,4 +1,4 @@
-/** What the App says is so: whoever acts on a condition at once finds it true. */
+/** Checks that the App's conditions are true at the moment when they are reported. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { holds, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
@@ -12,7 +12,7 @@ import { crew, PASSWORD } from './support/members.ts';
 
 const RELEASES = 4;
 const REACTION = 60_000;
-/** A round that was under way may have been refused what it had decided on. */
+/** A reconciliation in progress may have had this many of its writes refused. */
 const MOST_REFUSED = 3;
 
 describe('what an App says', () => {

@@ -27,7 +27,7 @@ test('what the first release runs on a cluster goes on under this version, with 
     for (const [name, service] of Object.entries(spec.services))
       service.image = `localhost/community/${name}:${RELEASED}`;
   });
-  // That release may be late by minutes to say that a hand-over is done.
+  // That release may take minutes to report that a handoff is done.
   await app.until('it is accepted', READY_WITHIN, async () =>
     (await app.events()).some(({ reason }) => reason === 'Accepted'),
   );

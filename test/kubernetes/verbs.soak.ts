@@ -1,4 +1,7 @@
-/** The verbs with `--context`, on one application from its first deployment on. Each test goes on from the one before. */
+/**
+ * Tests the commands with `--context`, on one application from its first deployment on. Each test continues from the
+ * previous one.
+ */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

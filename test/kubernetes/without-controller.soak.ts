@@ -1,4 +1,6 @@
-/** What the verbs tell of an application after Holdfast itself was uninstalled: it runs on, and nobody looks after it. */
+/**
+ * Tests the commands after Holdfast itself was uninstalled. The application keeps running, but nothing reconciles it.
+ */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { RESOURCE_TYPES } from '../../src/kube/kube-object.ts';

@@ -1,4 +1,4 @@
-/** A look into the database of an application that runs on this machine. */
+/** Queries the database of an application that runs on this machine. */
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { migratorUser } from '../../src/database/accounts.ts';
 import { connectionOptions, connectionUrl } from '../../src/database/connection-url.ts';

@@ -1,6 +1,6 @@
 /**
- * `capacity` on an application that has a bottleneck at each path: it names the one that is there. Its answer, how it
- * refuses, and that nothing of it is left.
+ * Runs `capacity` on an application with a bottleneck at each path, and checks that it names the right one. Also tests
+ * its report, its refusals and its cleanup.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -193,8 +193,8 @@ async function showsLimit(
 }
 
 /**
- * Lets the application have the processors that it wants, whatever else this machine does: the limits are to be those
- * that were built in. Without the right to say so, tests run one at a time.
+ * Raises the application's scheduling priority, so that the bottlenecks are the built-in ones whatever else this
+ * machine does. Without the permission for that, tests run one at a time.
  */
 async function preferred(app: AppFolder): Promise<void> {
   for (const pid of Object.values(app.pids()))

@@ -1,4 +1,7 @@
-/** A release with an expand and a contract: the contract comes when the last instance of the version before has ended. */
+/**
+ * A release with an expand and a contract phase. The contract runs when the last instance of the old version has
+ * stopped.
+ */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** Users of the counting service, each asking one thing after the other, and all that happened to them. */
+/** Users of the counting service who each send one request after another, with a record of every response. */
 import { Agent } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { askAs } from '../routing/load.ts';
@@ -11,7 +11,7 @@ export interface Call {
   readonly status: number;
   readonly text: string;
   readonly retryAfter?: string;
-  /** Who answered, and the number of the user's calls that it knows of; for status 200. */
+  /** For status 200: the instance that responded, and how many of the user's calls it has counted. */
   readonly instance?: string;
   readonly calls?: number;
 }
@@ -20,7 +20,7 @@ export interface CounterLoadOptions {
   readonly port: number;
   readonly users: readonly string[];
   readonly path?: string;
-  /** Pause of a user between two requests; ms. */
+  /** A user's think time, in ms. */
   readonly think?: number;
 }
 
@@ -79,8 +79,8 @@ export class CounterLoad {
 }
 
 /**
- * Answers that do not go on where the user's answer before left off: another instance, or another number. A call whose
- * connection broke may have been counted or not.
+ * Returns the responses that do not continue the user's previous one, because the instance or the count differs. A call
+ * whose connection broke may or may not have been counted.
  */
 export function breaks(calls: readonly Call[]): Call[] {
   const found: Call[] = [];

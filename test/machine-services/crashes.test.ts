@@ -1,4 +1,4 @@
-/** What dies comes back by itself, and nobody notices who was not with it. */
+/** A crashed process is restarted, and only its own users notice. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -173,7 +173,10 @@ test('what dies behind and in front of the users', async (t) => {
   });
 });
 
-/** Kills an instance. @returns when nobody listened in its place any more; ms since the epoch */
+/**
+ * Kills an instance.
+ * @returns when its port refused connections, in ms since the epoch
+ */
 async function killed(app: AppFolder, id: string): Promise<number> {
   const { pid, address } = instanceOf(await app.status(), id);
   assert.ok(pid);

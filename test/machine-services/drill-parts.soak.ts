@@ -1,4 +1,4 @@
-/** What drills do and check, each by itself against the real thing. */
+/** Tests each fault and check of the drills by itself, against real servers. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -14,7 +14,7 @@ export interface Drilled {
   readonly failed: readonly { readonly user: number; readonly what: string }[];
 }
 
-/** With everything ready again at the end a drill may take this long on a busy machine; ms. */
+/** A drill may take this long on a busy machine, including the recovery, in ms. */
 const DRILL_TIMEOUT_MS = 300_000;
 
 /** @returns what it said, and its exit code */

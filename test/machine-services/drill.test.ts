@@ -1,4 +1,4 @@
-/** `drill` lets an instance die while it is used, and says whether users have noticed. */
+/** `drill` kills an instance under load, and reports whether users have noticed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AppFolder } from '../support/app-folder.ts';

@@ -22,7 +22,7 @@ services:
 database: { topology: single, memory: 32Mi }
 ledger: { store: database }
 `;
-/** Whoever is logged in is told her name. */
+/** A logged-in user gets their name back. */
 const SHOPPING = `start: [{ method: POST, path: '/login?name=user-\${user}' }]
 steps: [{ path: /, keep: { name: name } }]
 `;

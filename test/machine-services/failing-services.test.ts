@@ -1,4 +1,4 @@
-/** One service that fails is no trouble of the others, says what is wrong with it, and comes up once it is mended. */
+/** A failing service does not affect the others, reports its problem, and starts once it is fixed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { askAs } from '../routing/load.ts';

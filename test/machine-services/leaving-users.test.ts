@@ -1,4 +1,4 @@
-/** What whoever changes the number of instances is told: who had to leave, and that somebody else wanted otherwise. */
+/** `scale` reports users who lost their session, and a request that another one has superseded. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { InstanceStatus, Status } from '../../src/platform/status.ts';
@@ -42,7 +42,7 @@ test('scale says how many users had to leave, and explain until when they may st
 
 test('a scaling that another one overtakes says so and fails', async () => {
   await using app = await AppFolder.create(APP);
-  // It can't have come to its end before the other one.
+  // The fourth instance never becomes ready, so the first command cannot finish before the second.
   const fourth = `if [ "$INSTANCE" = login-4 ]; then exec ${services.neverReady}; fi; exec ${services.counter}`;
   await app.edit(JSON.stringify(services.counter), JSON.stringify(fourth));
   await app.must('up', '--detach');

@@ -25,7 +25,7 @@ import { db } from './database.mjs';
 await db.query(process.argv[2]);
 await db.end();
 `;
-/** Fails while a table is called red; notes who it was, and whether anybody else was at work. */
+/** This migrator fails while a table is called red. It records who ran it, and whether another run overlapped. */
 const MIGRATE = `
 import { db } from './database.mjs';
 await db.query('CREATE TABLE IF NOT EXISTS runs (id INT AUTO_INCREMENT PRIMARY KEY, who TEXT, colour TEXT)');

@@ -1,4 +1,4 @@
-/** How users leave, with a real process that makes the load and a small server. */
+/** Tests how virtual users are logged out, with a real load generator and a small server. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
@@ -34,7 +34,7 @@ test('it is told how a recording was understood, that users leave, and what went
   assert.deepEqual(told, [
     '1 repeated',
     'logging the users out; Ctrl-C twice to hurry',
-    'not all users could leave: GET /out: 500\n',
+    'not all users could leave: GET /out: 500',
   ]);
 });
 

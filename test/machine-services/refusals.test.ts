@@ -1,4 +1,4 @@
-/** What the user or the machine lacks is told before anything is started, with what to do about it. */
+/** Missing prerequisites are reported before anything is started, together with their remedy. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

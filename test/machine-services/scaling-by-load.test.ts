@@ -1,4 +1,4 @@
-/** The number of instances follows what they have to do, as far as the file says so. */
+/** Instance counts follow the load, within the bounds in the file. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { askAs, Load } from '../routing/load.ts';

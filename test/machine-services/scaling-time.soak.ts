@@ -10,7 +10,7 @@ import { services } from '../support/services.ts';
 const LIMITS = {
   requests: 'instances: { min: 1, max: 2, requests: 10 }',
   sessions: 'stateful: { key: { header: x-user } }, instances: { min: 1, max: 2, sessions: 10 }',
-  // Processor time brings no more instances than there are processors.
+  // Scaling by CPU adds no more instances than there are CPUs.
   ...(availableParallelism() > 1 ? { cpu: 'instances: { min: 1, max: 2, cpu: 5% }' } : {}),
 };
 
@@ -29,7 +29,7 @@ for (const [signal, limit] of Object.entries(LIMITS))
     let newcomers = 0;
     try {
       await eventually('the new instance answers', async () => {
-        // Those who have a session stay where it is.
+        // Only new users reach a new instance, because existing sessions are sticky.
         const { body } = await askAs(port, `newcomer-${(newcomers += 1)}`);
         return (JSON.parse(body) as { instance: string }).instance === 'web-2';
       });

@@ -1,16 +1,19 @@
-/** What the tests of the services' faults share: files of small applications, and waiting for a status. */
+/** Shared helpers of the service tests: small application files, and waiting for a status. */
 import { controlClient } from '../../src/client/machine/control-client.ts';
 import { controlSocket } from '../../src/platform/machine/state-folder.ts';
 import type { InstanceStatus, ServiceStatus, Status } from '../../src/platform/status.ts';
 import type { AppFolder } from '../support/app-folder.ts';
 import { Looks } from '../support/looks.ts';
 
-/** Without a new owner table: a change of owners is dozens of them, one after the other, each of which is a step. */
+/** The longest time without a new owner table. A handoff publishes dozens of tables, and each counts as progress. */
 const STEP_TIMEOUT_MS = 30_000;
-/** However many tables there are. */
+/** The overall timeout, however many tables are published. */
 const STATUS_TIMEOUT_MS = 180_000;
 
-/** The first status of a running application that is as it should be. @throws with the last one when nothing moves */
+/**
+ * Returns the first status that satisfies the condition.
+ * @throws with the last status when there is no progress
+ */
 export async function statusWhen(
   app: AppFolder,
   what: string,

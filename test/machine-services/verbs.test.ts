@@ -1,4 +1,4 @@
-/** What each verb says, and its exit code: 0 done, 1 failed, 2 the user's to mend. */
+/** Tests each command's output and exit code: 0 for success, 1 for a failure, and 2 for the user's mistake. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -55,7 +55,7 @@ test('the verbs on a running application', async (t) => {
     assert.deepEqual([before['pinned'], before['servedBy']], [false, before['owner']]);
     assert.equal(before['epoch'], serviceOf(await app.status(), 'login').epoch);
     const answer = JSON.parse((await askAs(port, 'alice', { path: '/login' })).body) as { instance: string };
-    // A session that is in use, however long it takes to ask.
+    // The session is kept in use, however long the commands take.
     const use = (): void => void askAs(port, 'alice', { path: '/login' }).catch(() => undefined);
     const using = setInterval(use, 500);
     about.after(() => clearInterval(using));

@@ -1,4 +1,4 @@
-/** Services that listen to nobody. */
+/** Tests workers, which are services without a port. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

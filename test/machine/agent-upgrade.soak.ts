@@ -12,7 +12,7 @@ import { AppFolder, killNow, VERB_TIMEOUT_MS } from '../support/app-folder.ts';
 import { checkOut, UNSTAMPED } from '../support/released.ts';
 import { services } from '../support/services.ts';
 
-/** The last release whose agents decide by plain HTTP. */
+/** The last release whose agents trust plain HTTP. */
 const UNAUTHENTICATED = '54b671c';
 const MEMBERS = ['database', 'database-2', 'database-3'];
 

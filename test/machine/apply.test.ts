@@ -109,7 +109,7 @@ async function plannedSteps(): Promise<unknown[]> {
   return (JSON.parse(stdout) as { steps: unknown[] }[]).flatMap((phase) => phase.steps);
 }
 
-/** What `plain` did not answer with 200 while this was done. */
+/** Returns the responses of `plain` other than 200 while `act` ran. */
 async function underLoad(act: () => Promise<void>): Promise<string[]> {
   const load = new Load(port, users);
   try {

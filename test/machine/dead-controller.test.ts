@@ -1,6 +1,6 @@
 /**
- * What the verbs do when there is no controller, or two of them begin at once, and which processes are
- * never touched: those that only look like ours.
+ * Tests the commands without a controller and with two that start at once, and that processes which only look like ours
+ * are never touched.
  */
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';

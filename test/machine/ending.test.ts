@@ -1,4 +1,4 @@
-/** Ends of every kind: signals to `up` in the foreground, services that resist, trees of processes. */
+/** Tests shutdown: signals to `up` in the foreground, services that resist, and process trees. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AppFolder, type Running } from '../support/app-folder.ts';

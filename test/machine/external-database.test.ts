@@ -1,4 +1,4 @@
-/** A server of the user's own: migrated and handed to the services, and otherwise left alone. */
+/** An external database is migrated and passed to the services, and otherwise left alone. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection } from 'mysql2/promise';

@@ -1,4 +1,4 @@
-/** Replicas of a server of the user's own: the file names them, and a backfill waits for them. */
+/** The file names the replicas of an external database, and a backfill waits for them. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';

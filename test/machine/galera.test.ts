@@ -1,4 +1,7 @@
-/** One server becomes a Galera cluster with its data, which goes on when a server ends, and comes back when all have ended. */
+/**
+ * A single server becomes a Galera cluster with its data. The cluster survives the loss of a server, and recovers when
+ * all have stopped.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -22,7 +25,7 @@ database: { topology: ${topology}, memory: 32Mi }
 `;
 const MEMBERS = ['database', 'database-2', 'database-3'];
 
-/** On a connection of its own, as whoever has lost one makes another. */
+/** Uses a new connection each time, as a client would after losing one. */
 async function ask(url: string, sql: string): Promise<unknown[]> {
   const connection = await createConnection(connectionOptions(url));
   connection.on('error', () => undefined);
@@ -34,7 +37,7 @@ async function ask(url: string, sql: string): Promise<unknown[]> {
   }
 }
 
-/** An address stays the same whoever takes writes. */
+/** The address stays the same whichever server is the primary. */
 async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<string> {
   return (await app.must('database', 'url', '--login', 'migrator', ...options)).stdout.trim();
 }
@@ -50,14 +53,14 @@ function writerOf({ database }: Status): string | undefined {
   return database.members?.find(({ role }) => role === 'primary')?.id;
 }
 
-/** Ends the server, unless it has ended already. */
+/** Kills the server, unless it has already exited. */
 function kill(app: AppFolder, id: string): void {
   const text = readFileSync(join(app.state.database, `${id}.identity`), 'utf8');
   const identity = JSON.parse(text) as ProcessIdentity;
   if (isAlive(identity)) process.kill(identity.pid, 'SIGKILL');
 }
 
-/** Whether a server of the cluster speaks to whoever comes with this certificate, as it does to the others. */
+/** Whether a Galera server accepts a peer that presents this certificate. */
 async function speaksTo(app: AppFolder, pem: string | undefined): Promise<boolean> {
   const record = readFileSync(join(app.state.processes, 'database.json'), 'utf8');
   const { groupPorts: [port = 0] = [] } = JSON.parse(record) as { groupPorts?: number[] };

@@ -1,7 +1,7 @@
 /**
- * The controller killed at random moments of `up`, of scaling and of `down`: whatever was under way, the
- * next verb ends it, nothing runs twice on the way, and no data and no session goes.
- * HOLDFAST_CONTROLLER_KILLS says how many rounds of each kind, HOLDFAST_SEED which random moments.
+ * Kills the controller at random moments of `up`, `scale` and `down`. The next command must finish whatever was in
+ * progress, no process may run twice, and no data or session may be lost. HOLDFAST_CONTROLLER_KILLS sets the rounds of
+ * each kind, and HOLDFAST_SEED the random moments.
  */
 import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { soak } from '../support/soak.ts';
 const rounds = Number(process.env['HOLDFAST_CONTROLLER_KILLS'] ?? 1);
 const random = generator(Number(process.env['HOLDFAST_SEED'] ?? 1));
 
-/** About how long it takes to set up a database, to start, to scale, to end: kills are spread over it. Milliseconds. */
+/** The approximate durations of database setup, start, scaling and stop, over which the kills are spread, in ms. */
 const SET_UP_MS = 1_500;
 const UP_MS = 2_000;
 const SCALE_MS = 2_000;
@@ -116,7 +116,7 @@ test(`down ends what a controller killed within down has left, and up finds the 
     await app.must('up', '--detach');
     await requireData();
     await killedDuring(['down'], DOWN_MS);
-    // Either way must do: to begin again, or to end it first.
+    // Both ways out must work: starting again, and stopping first.
     if (round % 2 === 0) {
       await app.must('down');
       await app.requireEnded();
@@ -127,25 +127,25 @@ test(`down ends what a controller killed within down has left, and up finds the 
   assert.deepEqual(watch.violations, []);
 });
 
-/** Starts a verb, and kills the controller at a random moment within the verb's usual time. */
+/** Starts a command, and kills the controller at a random moment within the command's usual duration. */
 async function killedDuring(verb: readonly string[], usualMs: number): Promise<void> {
   const running = app.start(verb);
   await eventually('a controller runs', () => app.controllerPid() !== undefined);
   await delay(random() * usualMs);
   await app.killController();
   const { code, stderr } = await running.result;
-  // 2: it came too late to be heard.
-  const ends = /does not run(,| here)/.test(stderr) ? [2] : [0, 1];
+  // Exit code 2 means that the command came after the kill.
+  const ends = /is not running,|does not run here/.test(stderr) ? [2] : [0, 1];
   assert.ok(ends.includes(code ?? -1), `${verb.join(' ')} ended with ${code}: ${stderr}`);
 }
 
-/** Of these processes those that still run. */
+/** Returns those of the processes that are still running. */
 function survivorsOf(before: Readonly<Record<string, number>>): Record<string, number> {
   const now = app.pids();
   return Object.fromEntries(Object.entries(before).filter(([id, pid]) => now[id] === pid));
 }
 
-/** All that was acknowledged is there; one row more each time. */
+/** Checks that every acknowledged row exists, and adds one more. */
 async function requireData(): Promise<void> {
   const connection = await connectToDatabase(app);
   try {

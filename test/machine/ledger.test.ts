@@ -63,7 +63,7 @@ test('the ledger runs beside the application, and is used from the command line'
   );
   assert.match((await app.must('ledger', 'verify', 'orders')).stdout, /whole and unchanged: 2 entries/);
   await offline(app, tail);
-  // Its tables are nobody's migration.
+  // The ledger's tables do not count as schema drift.
   assert.match((await app.must('migrate', 'verify')).stdout, /\S/);
 
   const environment = await readFile(`/proc/${app.pids()['web-1']}/environ`, 'utf8');
@@ -94,7 +94,7 @@ test('the ledger runs beside the application, and is used from the command line'
   assert.equal(existsSync(`${app.state.root}/ledger/orders.checkpoint`), false);
 });
 
-/** Whoever has the entries, a checkpoint and the public key needs nothing else. */
+/** The entries, a checkpoint and the public key are enough to verify a log. */
 async function offline(app: AppFolder, tail: string): Promise<void> {
   await app.write('entries.jsonl', tail);
   await app.write('forged.jsonl', tail.replace('lines', 'tales'));

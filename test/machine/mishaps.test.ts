@@ -1,4 +1,4 @@
-/** What goes wrong by hand or by chance, and must neither hang nor be hidden. */
+/** Tests accidents and manual interference, which must neither hang nor be hidden. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** Where an application lies and whose it is: odd folder names, other users, state of another version. */
+/** Tests odd folder names, other users, and state folders of other versions. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cp, mkdir, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
@@ -21,12 +21,12 @@ migrations: {}
 `;
 const files = { 'migrations/V1__entry.sql': 'CREATE TABLE entry (n INT PRIMARY KEY);\n' };
 
-/** Of no user of the system. */
+/** This uid belongs to no user of the system. */
 const ORDINARY = 12_345;
 
 /** Spaces, quotes, letters of all the world, and what shells and options files expand. */
 const ODD = `two  words "double" 'single' \`date\` grüße 世界 🦉 $HOME \${HOME} %d #1`;
-/** For the path of a socket. */
+/** This is too long for the path of a Unix socket. */
 const TOO_LONG = `${ODD} ${'long-'.repeat(20)}name`;
 
 soak('an application runs in a folder with an odd name', async () => {
@@ -79,7 +79,7 @@ test('an application that is copied and moved while it runs goes on, and its cop
   await eventually('its controller goes on there', async () => (await copy.run(['status'])).code === 0);
   assert.deepEqual(copy.pids(), before);
   assert.deepEqual(await entries(copy, 'DO 1'), [{ n: 1 }]);
-  // HAProxy reads its files anew, where they are now.
+  // HAProxy reloads its files from their new location.
   await copy.edit('name: app', 'name: app\nroutes: { /: counter, /more: counter }');
   await copy.must('up', '--detach');
   assert.deepEqual(copy.pids(), before);
@@ -132,7 +132,7 @@ const verbs = [
   ['migrate', 'status'],
 ];
 
-/** Root can, where the repository is within others' reach; an ordinary user stays who they are. */
+/** Root can switch users if the repository is readable by others. An ordinary user cannot. */
 function canRunAs(user: number): boolean {
   const read = `fs.accessSync(${JSON.stringify(import.meta.filename)})`;
   return spawnSync(process.execPath, ['--eval', read], { cwd: '/', uid: user, gid: user }).status === 0;

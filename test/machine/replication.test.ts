@@ -1,4 +1,4 @@
-/** An application's database becomes several servers while it runs, and goes on when the one that takes writes ends. */
+/** A running application's database grows to several servers, and survives the loss of its primary. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -22,7 +22,7 @@ async function urlOf(app: AppFolder, ...options: readonly string[]): Promise<str
   return (await app.must('database', 'url', '--login', 'migrator', ...options)).stdout.trim();
 }
 
-/** On a connection of its own, as whoever has lost one makes another. */
+/** Uses a new connection each time, as a client would after losing one. */
 async function ask(app: AppFolder, sql: string, ...options: readonly string[]): Promise<unknown[]> {
   const connection = await createConnection(connectionOptions(await urlOf(app, ...options)));
   connection.on('error', () => undefined);

@@ -1,4 +1,4 @@
-/** Passwords of the database, and the certificate of its servers, change while requests come that log in each time. */
+/** Rotates the database's passwords and certificate while requests keep logging in to it. */
 import assert from 'node:assert/strict';
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ async function visit(port: number, signal: AbortSignal): Promise<{ count: number
   return { count, failed };
 }
 
-/** Whether nothing would be lost if the server that takes writes failed. */
+/** Whether a failover would lose nothing right now. */
 async function isSafe(app: AppFolder): Promise<boolean> {
   return (await app.run(['database', 'status'])).code === 0;
 }

@@ -137,7 +137,7 @@ services: { web: { run: ${JSON.stringify(services.patient)}, instances: { min: 1
   assert.equal((await restarting.result).code, 0);
 });
 
-/** Fulfilled when the router has passed a request on. */
+/** Resolves when the router has forwarded a request. */
 async function requestUnderWay(app: AppFolder): Promise<void> {
   const haproxy = new HaproxyRouter(new RuntimeSocket(join(app.state.sockets, 'router.sock')));
   await eventually('a request is under way', async () => {

@@ -1,4 +1,4 @@
-/** Who can read what: files and sockets are the owner's alone, and no secret is where others may look. */
+/** Checks that files and sockets are private to their owner, and that no secret appears where others can see it. */
 import assert from 'node:assert/strict';
 import { lstat, readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
@@ -113,7 +113,10 @@ async function logs(folder: string): Promise<string[]> {
   return Promise.all((await readdir(folder)).map((name) => readFile(join(folder, name), 'utf8')));
 }
 
-/** Collects the commands of all processes of an application until it is ended, short-lived ones as far as seen. */
+/**
+ * Collects the command lines of an application's processes until it is stopped, including the short-lived ones that it
+ * catches.
+ */
 function watchCommands(app: AppFolder): { end(): Promise<string[]> } {
   const seen = new Set<string>();
   const over = new AbortController();

@@ -30,7 +30,10 @@ export async function addEntry(app: AppFolder, entry: number): Promise<number> {
   return rows.length;
 }
 
-/** Of the first server's folder. @returns where it is */
+/**
+ * Copies the first server's folder.
+ * @returns the copy's path
+ */
 export function snapshot(app: AppFolder, name: string): string {
   const path = join(app.path, name);
   execFileSync('cp', ['-a', '--sparse=always', app.state.database, path]);

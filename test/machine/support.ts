@@ -1,4 +1,4 @@
-/** What the tests of the machine's faults share: chance by a seed, a watch over the processes, the database. */
+/** Shared helpers of the machine tests: seeded randomness, a process watcher, and database access. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /**
- * Somebody else gets a port between the moment when it is free and the moment when the router or the database listens
- * there: the controller is stopped, what listens is killed, and the test listens in its place.
+ * Another program takes a port between the check that it is free and the moment when the router or the database binds
+ * it. The test pauses the controller, kills the listener, and listens in its place.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -45,7 +45,7 @@ test('a port of the router that the file asks for is waited for, and who has it 
     assert.ok(router.problem?.startsWith(holder) === true, router.problem);
     assert.match(router.problem ?? '', new RegExp(`\\(pid ${process.pid}\\)$`));
     const again = await app.run(['up', '--detach']);
-    // 1: a router was just being tried once more.
+    // Exit code 1 means that the router was just being retried.
     assert.ok(again.code === 2 || again.code === 1, again.stderr);
     assert.match(again.stderr, new RegExp(`port ${port} on ${HOST} is in use by `));
   }

@@ -1,4 +1,4 @@
-/** A database of several servers changes their number and how they copy each other by its file alone, while clients write. */
+/** Changes a database's topology and server count through the file alone, while clients write. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { test } from 'node:test';
@@ -56,7 +56,7 @@ test('the servers of a database become more and fewer, replicas, a Galera cluste
   await using app = await AppFolder.create(file('topology: galera'));
   await app.must('up', '--detach');
   const isSafe = async (): Promise<boolean> => (await app.run(['database', 'status'])).code === 0;
-  // Whoever gives others a copy refuses changes of the schema for a moment.
+  // A donor refuses schema changes for a moment.
   await eventually('all servers have the data', isSafe);
   await ask(app, 'CREATE TABLE item (id INT PRIMARY KEY)');
   const url = (await app.must('database', 'url', '--login', 'migrator')).stdout.trim();

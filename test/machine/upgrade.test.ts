@@ -1,4 +1,4 @@
-/** What an earlier version has started and written down is taken over while it runs. */
+/** This version adopts the running processes and stored state of earlier releases. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,7 +21,7 @@ import { statusWhen } from '../machine-services/support.ts';
 import { callAll, connectToDatabase } from './support.ts';
 import { think } from '../support/think.ts';
 
-/** The last one whose servers spoke in the clear. */
+/** The last commit whose database servers communicated unencrypted. */
 const UNENCRYPTED = '8d9cc8c';
 
 const file = `name: app

@@ -15,12 +15,15 @@ import {
 import { join } from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
 
-/** What is looked for beside the program, by its path from the folder of the compiled files. */
+/** The files that the program looks up relative to itself. */
 const BESIDE = ['bin/holdfast.js', 'bin/older-node.cjs', 'package.json'];
-/** Packages that are not modules of the kind that is made ask for others by `require`. */
+/** Bundled CommonJS packages call `require`, which an ES module lacks. */
 const REQUIRE = `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);`;
 
-/** Names that a module imports of `node:http` make Node load its WebSocket with them, which takes longer than the rest. */
+/**
+ * Named imports of `node:http` make Node load its WebSocket implementation too, which takes longer than everything
+ * else.
+ */
 const plainHttp: Plugin = {
   name: 'plain-http',
   setup(building) {
@@ -52,7 +55,7 @@ export async function compile(root: string): Promise<string> {
       banner: { js: REQUIRE },
       plugins: [plainHttp],
     };
-    // Its files name others by their place two folders further up, as its sources do.
+    // The bundle must be two folders deep, because it finds files by the same relative paths as its sources.
     const entryPoints = { main: join(root, 'src/main.ts') };
     await build({ ...common, entryPoints, splitting: true, outdir: join(next, 'dist/program') });
     writeFileSync(join(next, 'dist/main.js'), "import './program/main.js';\n");

@@ -1,7 +1,7 @@
 /**
- * The test clusters that the test files of one run share. Each file has one of them for itself, so as many files run side
- * by side; a cluster starts with the first file that gets it, and ends with the run, however that ends. With
- * HOLDFAST_CONTEXT=NAME there is only the cluster of that kubectl context.
+ * The test clusters that the files of one run share. Each file gets a cluster to itself, so that many files run in
+ * parallel. A cluster starts with its first file and stops with the run, however that ends. With HOLDFAST_CONTEXT=NAME
+ * only that kubectl context's cluster is used.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,11 +13,11 @@ type Settings = Readonly<Record<string, string>>;
 export interface HeldClusters extends AsyncDisposable {
   /** How many files may run at once. */
   readonly count: number;
-  /** Tells tests which they are. */
+  /** Tells the tests which clusters to use. */
   readonly env: Settings;
 }
 
-/** By the environment's settings; the second one has its own. See test/cluster/README.md. */
+/** The first cluster uses the environment's settings, and the second has its own. See test/cluster/README.md. */
 const CLUSTERS: readonly Settings[] = [
   {},
   {
@@ -29,7 +29,7 @@ const CLUSTERS: readonly Settings[] = [
   },
 ];
 
-/** @param most of them; whoever has chosen settings of his own gets the one cluster that they describe */
+/** @param most the maximum number of clusters; with custom settings there is only the one that they describe */
 export async function holdClusters(env: NodeJS.ProcessEnv, most: number): Promise<HeldClusters> {
   if (env['HOLDFAST_CONTEXT'] !== undefined)
     return { count: 1, env: {}, [Symbol.asyncDispose]: () => Promise.resolve() };
@@ -42,7 +42,10 @@ export async function holdClusters(env: NodeJS.ProcessEnv, most: number): Promis
   };
 }
 
-/** The cluster's owner: it ends the cluster when its standard input ends, at the latest with this process. */
+/**
+ * Starts the cluster's owner, which stops the cluster when its standard input closes, at the latest when this process
+ * exits.
+ */
 async function hold(env: NodeJS.ProcessEnv): Promise<ChildProcess> {
   const owner = spawn(join(clusterFolder, 'cluster'), ['hold'], {
     env,

@@ -1,10 +1,10 @@
-/** Many tests mostly wait for servers. More files run beside them for as long as the processors have time left. */
+/** Many tests mostly wait for servers, so more files are started while the CPUs have idle time. */
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** A file that has just begun has loaded its code by then; ms. */
+/** A file that has just started has loaded its code after this many ms. */
 const LOOK_FOR = 700;
-/** The share of all processors' time that has to be unused. */
+/** The share of the total CPU time that must be idle. */
 const IDLE = 0.2;
 
 export async function untilIdle(signal: AbortSignal): Promise<void> {

@@ -1,10 +1,13 @@
-/** The linter finds circles of imports, but not those that a lazy `import()` closes. */
+/** The linter finds import cycles, but not those that a lazy `import()` closes. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
-/** @param sources texts by their paths. @returns the files of one circle; none when there is no circle */
+/**
+ * @param sources the texts by their paths
+ * @returns the files of one cycle, or none
+ */
 function circleIn(sources: ReadonlyMap<string, string>): string[] {
   const clear = new Set<string>();
   const walk = (files: Iterable<string>, way: readonly string[]): string[] => {

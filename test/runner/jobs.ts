@@ -1,9 +1,9 @@
-/** What is run for test files: by themselves, or several in one process. */
+/** Builds the jobs that run test files, alone or several in one process. */
 import { fileURLToPath } from 'node:url';
 import type { Job } from './process-run.ts';
 
 const sandbox = fileURLToPath(new URL('sandbox', import.meta.url));
-/** A test that is over ends its process, whatever it has left open. */
+/** A finished test file exits, whatever handles it has left open. */
 const TEST = ['node', '--import=./test/runner/same-cases.ts', '--test-reporter=spec', '--test-force-exit'];
 
 /** Style, types and format. */
@@ -13,17 +13,19 @@ export const lint: Job = {
   command: () => ['npm', 'run', '--silent', 'lint'],
 };
 
-/** A file as if it were alone on this machine; see `sandbox`. */
+/** Runs a file in its own namespaces, as if it were alone on this machine (see `sandbox`). */
 export function alone(file: string): Job {
   return { name: file, hasTests: true, command: (folder) => [sandbox, folder, ...TEST, file] };
 }
 
-/** A file that sees this machine as it is. */
+/** Runs a file without a sandbox. */
 export function here(file: string): Job {
   return { name: file, hasTests: true, command: () => [...TEST, file] };
 }
 
-/** Files that only compute, dealt out to so many processes: to start one for each would take longer than their tests. */
+/**
+ * Distributes pure test files over a few processes, because starting one for each would take longer than their tests.
+ */
 export function together(files: readonly string[], processes: number): Job[] {
   const [first] = files;
   if (first === undefined) return [];

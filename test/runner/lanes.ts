@@ -1,7 +1,7 @@
-/** Work that goes on side by side, in its order, with so many at once. */
+/** Runs work in order, with bounded concurrency. */
 
 export interface Lanes {
-  /** So many pieces of work are always under way. It may be raised while they run. */
+  /** At least this many jobs run at once. It may be raised while they run. */
   readonly least: number;
   /** @default least */
   readonly most?: number;
@@ -9,7 +9,7 @@ export interface Lanes {
   readonly untilRoom?: (signal: AbortSignal) => Promise<void>;
 }
 
-/** Calls `done` with each result as it comes. The first rejection is passed on, and nothing new is begun after it. */
+/** Calls `done` with each result as it arrives. The first rejection is passed on, and no new work starts after it. */
 export async function inLanes<Work, Result>(
   all: readonly Work[],
   lanes: Lanes,

@@ -1,7 +1,7 @@
 /**
- * Runs test files: `node test/runner/main.ts [PART-OF-A-PATH...]`, once the packages are installed. First the linter beside
- * the tests that only compute, and no more if one of them fails; then everything else, each file by itself, those on a
- * cluster beside the others. The soak runs one file at a time, since its tests tell times.
+ * Runs test files: `node test/runner/main.ts [PART-OF-A-PATH...]`, once the packages are installed. The linter and the
+ * pure tests run first, and a failure there stops the run. Then every other file runs in its own sandbox, with the
+ * cluster tests in parallel. The soak runs one file at a time, because its tests measure times.
  */
 import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -19,9 +19,9 @@ import { newerMariadb, secondMariadb } from '../support/second-mariadb.ts';
 import { isTestFile, matching, needOf, needOfAll } from './test-files.ts';
 
 const IS_SOAK = process.env['HOLDFAST_SOAK'] !== undefined;
-/** Without rights to a network and processes of its own, a file needs the machine for itself. */
+/** Only root can create network and process namespaces. Without them, a file needs the machine to itself. */
 const IS_ROOT = process.getuid?.() === 0;
-/** Some tests compute while others wait for servers: more files than processors keep those busy. */
+/** Some tests compute while others wait for servers, so more files than CPUs keep the CPUs busy. */
 const LANES: Lanes =
   IS_SOAK || !IS_ROOT
     ? { least: 1 }
@@ -30,7 +30,7 @@ const LANES: Lanes =
 const COMPUTING = 2;
 const CLUSTERS = IS_SOAK ? 2 : 1;
 
-/** Code that a process has compiled, for all that load it after; half of what it takes to start. */
+/** A shared compile cache halves the start time of every process. */
 const NODE_COMPILE_CACHE = join(root, 'node_modules', '.cache', 'compiled-tests');
 
 const started = performance.now();
@@ -76,7 +76,7 @@ async function runAll(): Promise<void> {
 async function runTheOthers(): Promise<void> {
   const need = needOfAll(files);
   if (need === 'packages') return;
-  // Where the tests themselves run there is no network.
+  // The newer server is fetched beforehand, because the sandboxes have no network.
   const isOnNewer = files.some((file) => file.endsWith('newer-series.soak.ts'));
   const isOnTwo = isOnNewer || files.some((file) => file.endsWith('second-series.test.ts'));
   installPrograms(true, isOnTwo);
@@ -114,7 +114,7 @@ function runHere(job: Job, env: Readonly<Record<string, string>> = {}): Promise<
   return runJob(job, { ...environment(), NODE_COMPILE_CACHE, ...env }, stop.signal);
 }
 
-/** Who has named files wants to read what their tests promise; otherwise a line a file is enough. */
+/** Named files print every test, and a whole run prints one line for each file. */
 function tell(outcome: Outcome): void {
   outcomes.push(outcome);
   const { name, isGreen, text, seconds } = outcome;

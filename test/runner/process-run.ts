@@ -1,4 +1,4 @@
-/** Runs one process with test files to its end, and gives what came of it. */
+/** Runs one test process to completion, and returns its outcome. */
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { chmod, mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
@@ -11,11 +11,11 @@ export interface Job {
   readonly name: string;
   /** The program and its arguments; `folder` is there for it alone, and empty. */
   readonly command: (folder: string) => readonly string[];
-  /** Whether node's reporter closes what it tells. */
+  /** Whether its output ends with the counts of Node's reporter. */
   readonly hasTests: boolean;
 }
 
-/** Far beyond what any file takes on a machine that is busy with something else; the soak has counts that take hours. In ms. */
+/** This is far more than any file takes on a busy machine, in ms. The soak has runs that take hours. */
 const TIMEOUT = process.env['HOLDFAST_SOAK'] === undefined ? 1_200_000 : 8 * 3_600_000;
 
 /** Rejects when the signal aborts; the process has ended then. */
@@ -47,7 +47,7 @@ export async function runJob(job: Job, env: NodeJS.ProcessEnv, signal: AbortSign
 interface Start {
   readonly program: string;
   readonly args: readonly string[];
-  /** A file for both outputs: whatever outlives the process can't keep it open. */
+  /** Both streams go to a file, because a process that outlives the job could keep a pipe open. */
   readonly output: string;
   readonly env: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
@@ -58,7 +58,7 @@ async function exitCode({ program, args, output, env, signal }: Start): Promise<
   const end = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT)]);
   try {
     const child = spawn(program, args, { env, stdio: ['ignore', file, file] });
-    // `unshare` passes SIGTERM on to nobody, and takes what it has started with it when it is killed.
+    // `unshare` does not forward SIGTERM, but killing it also kills its children.
     const kill = (): void => void child.kill(program.endsWith('sandbox') ? 'SIGKILL' : 'SIGTERM');
     end.addEventListener('abort', kill, { once: true });
     const ended = Promise.withResolvers<number | null>();

@@ -1,4 +1,4 @@
-/** What moves or ends takes its name along: in the docs, in docs/promises.md above all, and in the parts of the soak. */
+/** Checks that the docs, docs/promises.md and the soak's parts name only test files that exist, and all of them. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -6,7 +6,7 @@ import { PARTS } from '../../scripts/soak-parts.js';
 import { isTestFile } from './test-files.ts';
 
 const page = readFileSync('docs/promises.md', 'utf8');
-/** As `machine/kill`, `hand-over/drill.soak` or `src/controller/reconcile`. */
+/** Tests are named like `machine/kill` or `src/controller/reconcile`. */
 const named = new Set([...page.matchAll(/`([a-z-]+\/[a-z/.-]+)`/g)].map(([, name = '']) => name));
 const found = readdirSync('test', { recursive: true, encoding: 'utf8' })
   .filter((file) => isTestFile(file, true))

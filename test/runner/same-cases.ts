@@ -1,4 +1,4 @@
-/** Loaded before tests of properties: they are tried with the same cases each time, in the soak from a seed of its own. */
+/** Loaded before property tests, so that they use the same cases on every run. The soak uses its own seed. */
 import { configureGlobal } from 'fast-check';
 
 configureGlobal({ seed: Number(process.env['HOLDFAST_SEED'] ?? 1) });

@@ -1,4 +1,4 @@
-/** System tables of MariaDB, made once a run: every server of a test starts from a copy. */
+/** Creates MariaDB's system tables once per run. Every test server starts from a copy. */
 import { mkdtemp, mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { initialiseDataFolder } from '../../src/database/data-folder.ts';

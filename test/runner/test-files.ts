@@ -1,6 +1,6 @@
-/** Which test files there are, which of them somebody means, and what each needs. Paths are relative to the repository. */
+/** Finds and filters test files, and says what each needs. Paths are relative to the repository. */
 
-/** What has to be there before a file can run, the least first; each includes those before it. */
+/** The prerequisites of a file, in increasing order. Each includes those before it. */
 export const NEEDS = ['packages', 'programs', 'helm', 'cluster'] as const;
 export type Need = (typeof NEEDS)[number];
 
@@ -17,7 +17,7 @@ export function needOf(file: string): Need {
   return FOLDERS.find(([folder]) => file.startsWith(folder))?.[1] ?? 'packages';
 }
 
-/** All that is needed by these files. */
+/** Returns the prerequisite that covers all of these files. */
 export function needOfAll(files: readonly string[]): Need {
   return NEEDS.findLast((need) => files.some((file) => needOf(file) === need)) ?? 'packages';
 }
@@ -28,7 +28,7 @@ export function isTestFile(file: string, isSoak: boolean): boolean {
   return isOwn && (isSoak ? /\.(test|soak)\.ts$/ : /\.test\.ts$/).test(file);
 }
 
-/** The files that have one of the parts in their path, each once; all of them where no part is named. */
+/** Returns the files whose path contains one of the parts, or all files when no part is given. */
 export function matching(files: readonly string[], parts: readonly string[]): string[] {
   const wanted = parts.map((part) => part.replace(/^\.\//, ''));
   return files.filter((file) => wanted.length === 0 || wanted.some((part) => file.includes(part)));

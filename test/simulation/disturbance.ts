@@ -1,22 +1,25 @@
-/** What may happen to controllers and their cluster while they work, as data that fast-check can shrink. */
+/** The faults that can hit controllers and their cluster, as data that fast-check can shrink. */
 import * as fc from 'fast-check';
 import type { Kind } from '../../src/platform/kubernetes/cluster-view.ts';
 import { KINDS, type Fate } from './simulated-controller.ts';
 import { APP, type Release, type Simulation } from './simulation.ts';
 
 export type Disturbance =
-  /** A round of a controller that has heard of some kinds only, and may die or lose its way to the API server. */
+  /**
+   * A reconciliation by a controller whose cache has only some kinds up to date, and which may die or lose the API
+   * server.
+   */
   | ({
       readonly act: 'round';
       readonly who: number;
       readonly hears: readonly Kind[];
     } & Pick<Fate, 'dieAfter' | 'network'>)
-  /** A round that stands still before a write, until it is thawed. */
+  /** A reconciliation that hangs before a write until it is thawed. */
   | { readonly act: 'freeze'; readonly who: number; readonly atWrite: number }
   | { readonly act: 'thaw'; readonly who: number }
-  /** Writes arrive that their controller has given up. */
+  /** Writes arrive after their controller has given up on them. */
   | { readonly act: 'deliver'; readonly who: number }
-  /** A pod is gone at once; a router takes up nothing new, or does so again. `which` counts through those that there are. */
+  /** A pod disappears, or a router stops or resumes picking up changes. `which` indexes the existing ones. */
   | { readonly act: 'kill-pod' | 'stall-router'; readonly which: number }
   | { readonly act: 'tick' }
   | { readonly act: 'release'; readonly release: Release }
@@ -84,7 +87,7 @@ interface Frozen {
   readonly ended: Promise<void>;
 }
 
-/** Lets all of it happen, one after the other; at the end nobody stands still, and nothing is on its way. */
+/** Applies the faults in order. Afterwards no controller is frozen and no write is in flight. */
 export async function disturb(simulation: Simulation, disturbances: readonly Disturbance[]): Promise<void> {
   const frozen = new Map<number, Frozen>();
   const thaw = async (who: number): Promise<void> => {

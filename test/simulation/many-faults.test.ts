@@ -1,6 +1,7 @@
 /**
- * Long stories of faults for the real rounds on a simulated cluster; its promises are checked after each step. HOLDFAST_CONTROLLER_FAULTS
- * says how many faults there are, HOLDFAST_SEED with which story they begin. A failure names its seed.
+ * Runs long fault sequences against the real reconcile code on a simulated cluster, and checks the invariants after
+ * each step. HOLDFAST_CONTROLLER_FAULTS sets the number of faults and HOLDFAST_SEED the first seed. A failure prints
+ * its seed.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -16,7 +17,7 @@ const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const THREADS = inSoak(availableParallelism(), 1);
 const THREAD = new URL('story-thread.ts', import.meta.url);
 
-/** In the thread of a test the stories would take twice as long, since node:test follows every promise there. */
+/** A worker thread is twice as fast, because node:test tracks every promise in the test's own thread. */
 async function inThread(stories: Stories, signal: AbortSignal): Promise<Told> {
   const thread = new Worker(THREAD, { workerData: stories, execArgv: [] });
   try {
@@ -38,7 +39,7 @@ test(`${FAULTS} faults break no promise, and a release after them ends as if not
 });
 
 test('the same seed is the same run, write for write, whatever rounds find computed', async () => {
-  // Nothing is decided by an Event.
+  // Events are left out, because no decision depends on them.
   const writes = async (options: SimulationOptions): Promise<unknown[]> =>
     (await told(FIRST_SEED, inSoak(4_000, 60), options)).api.history.filter(({ kind }) => kind !== 'Event');
   assert.deepEqual(await writes({}), await writes(COMPUTES_ANEW));

@@ -1,6 +1,6 @@
 /**
- * What must hold at every moment of a simulated cluster, whatever happens to controllers. Checked against
- * the history of all changes, so that nothing that was there for a moment only is missed.
+ * The invariants of a simulated cluster, which must hold whatever happens to the controllers. They are checked against
+ * the history of all changes, so even a momentary violation is caught.
  */
 import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
@@ -9,7 +9,7 @@ import { holds, type ConfigMap, type Job, type Secret } from '../../src/platform
 import type { SimulatedApi } from './simulated-api.ts';
 import type { SimulatedKubernetes } from './simulated-kubernetes.ts';
 
-/** What the controller remembers, as far as the promises are about it. */
+/** The part of the controller's stored state that the invariants cover. */
 export interface Memory {
   readonly inForce?: unknown;
   readonly accepted?: unknown;
@@ -23,7 +23,7 @@ export interface ReleaseNames {
   readonly filesOf: (release: string) => string;
   /** Whether a spec needs the value under a key of a Secret. */
   readonly needs: (spec: unknown, key: string) => boolean;
-  /** Whether a Deployment is one of a spec's services; what it does without may be there for a while. */
+  /** Whether a Deployment belongs to a spec's services. Those of removed services may linger for a while. */
   readonly isServiceOf: (spec: unknown, deployment: string) => boolean;
   /** The release that a spec is. */
   readonly releaseIn: (spec: unknown) => string;
@@ -38,18 +38,18 @@ export class Promises {
   readonly #secrets = new Map<string, Map<string, string>>();
   readonly #tables = new Map<string, string>();
   readonly #epochs = new Map<string, number>();
-  /** As far as the history is checked. */
+  /** The Deployments as of the checked part of the history. */
   readonly #deployments = new Map<string, Manifest>();
   /** Releases with which all services were ready at some moment. */
   readonly #ready = new Set<string>();
-  /** Releases that were wanted while none was in force. Their pods are made at once, and wait for the migrations. */
+  /** Releases that were desired while none was active. Their pods are created at once, and wait for the migrations. */
   readonly #first = new Set<string>();
   /** Files of releases that were accepted, and those whose contract is applied. */
   readonly #accepted = new Set<string>();
   readonly #contracted = new Set<string>();
   #memory: Memory = {};
   #spec: unknown;
-  /** Whether what was refused has been wanted ever since. */
+  /** Whether the refused release has been the desired one ever since. */
   #isStillWanted = false;
 
   constructor(api: SimulatedApi, kubernetes: SimulatedKubernetes, names: ReleaseNames) {
@@ -62,7 +62,10 @@ export class Promises {
     return this.#memory;
   }
 
-  /** To be called after whatever happens, and before time goes on. @throws AssertionError for a broken promise */
+  /**
+   * Call this after every action, before time advances.
+   * @throws AssertionError for a broken invariant
+   */
   check(): void {
     for (const { kind, name, object } of this.#api.history.slice(this.#checked)) {
       if (kind === 'Deployment') this.#noteDeployment(name, object);
@@ -77,7 +80,7 @@ export class Promises {
     this.#noteReady();
   }
 
-  /** What a new spec does not need may go. */
+  /** A secret value that the new spec does not need may be deleted. */
   #checkApp({ spec }: Manifest): void {
     this.#spec = spec;
     this.#isStillWanted &&= digest(spec) === this.#memory.refused?.spec;
@@ -94,7 +97,7 @@ export class Promises {
     this.#secrets.set(name, new Map(needed));
   }
 
-  /** A URL follows its password, which is made anew for a service that was removed and has come back. */
+  /** A URL follows its password, which is regenerated for a service that was removed and added again. */
   #isDeadUrl(secret: string, value: string): boolean {
     if (!secret.endsWith('-urls')) return false;
     const passwords = this.#api.get('Secret', { name: secret.replace(/urls$/, 'database') }) as
@@ -118,8 +121,8 @@ export class Promises {
   }
 
   /**
-   * A contract begins when a release with its files was accepted, and while nothing with other files runs or is in force. A Job
-   * that comes after it is applied finds nothing to do.
+   * A contract may start only when a release with its files was accepted, and nothing with other files is running or
+   * active. A Job that starts after it is applied finds nothing to do.
    */
   #checkJob(job: Manifest & Job): void {
     if (job.metadata.annotations?.[ANNOTATIONS.phase] !== 'contract') return;
@@ -130,7 +133,7 @@ export class Promises {
     assert.deepEqual(this.#filesInUse(), [files], `the contract of ${files} began beside other versions`);
   }
 
-  /** Those in force first. */
+  /** The active release's files come first. */
   #filesInUse(): string[] {
     const { releaseIn, releaseOf, filesOf } = this.#names;
     const running = this.#api
@@ -183,7 +186,7 @@ export class Promises {
     this.#noteReady();
   }
 
-  /** The first release may be ready before it is in force. */
+  /** The first release may be ready before it is active. */
   #noteReady(): void {
     const { inForce = this.#spec } = this.#memory;
     const services = [...this.#deployments.values()].filter(({ metadata }) =>
@@ -195,7 +198,7 @@ export class Promises {
   }
 }
 
-/** Without reading the slots behind it. */
+/** Reads the epoch without parsing the slots. */
 function epochIn(table: string): number {
   const [, epoch] = /"epoch":(\d+)/.exec(table) ?? assert.fail('a table has an epoch');
   return Number(epoch);

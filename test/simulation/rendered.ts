@@ -1,4 +1,4 @@
-/** The objects of an application as they are first rendered, with surroundings that a test may change. */
+/** Renders an application's objects as on a first deployment, with a context that a test may change. */
 import { createHash } from 'node:crypto';
 import { appFromData } from '../../src/app/parse.ts';
 import type { App } from '../../src/app/model.ts';

@@ -1,7 +1,7 @@
 /**
- * An API server in memory: versions, UIDs, generations, preconditions, server-side apply, and the removal of
- * what an object that is gone owned. Objects are never changed in place, so that whoever has read one may
- * keep it. Every change is in a history, which caches follow at their own pace.
+ * An in-memory API server with resource versions, UIDs, generations, preconditions, server-side apply and garbage
+ * collection. Objects are immutable, so readers may keep them. Every change goes into a history, which caches follow at
+ * their own pace.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { KubeApiError } from '../../src/kube/kube-error.ts';
@@ -13,7 +13,7 @@ import { EPOCH } from './virtual-time.ts';
 export interface Change {
   readonly kind: string;
   readonly name: string;
-  /** Undefined: it is gone. */
+  /** Undefined for a deletion. */
   readonly object: Manifest | undefined;
 }
 
@@ -24,17 +24,17 @@ export interface Precondition {
 
 export class SimulatedApi {
   readonly #objects = new Map<string, Manifest>();
-  /** What was applied last, by object; only of those that were made by an apply. */
+  /** The last applied configuration of each object that was created by an apply. */
   readonly #applied = new Map<string, unknown>();
   readonly #checksVersions: boolean;
-  /** By kind: its objects, until the next change; and how long the history was after the last one. */
+  /** For each kind: its cached list of objects, and the history's length after its last change. */
   readonly #lists = new Map<string, readonly Manifest[]>();
   readonly #changedAt = new Map<string, number>();
-  /** The version of an object is how long this was after its last change. */
+  /** An object's resource version is this list's length after its last change. */
   readonly history: Change[] = [];
   onChange: ((change: Change) => void) | undefined;
   #secrets = 0;
-  /** Milliseconds since the epoch; moved by whoever lets time pass. */
+  /** The time in ms since the epoch, which the simulation advances. */
   now = EPOCH;
 
   /** @param checksVersions false shows what goes wrong without preconditions on versions */
@@ -42,7 +42,7 @@ export class SimulatedApi {
     this.#checksVersions = checksVersions;
   }
 
-  /** What stands for randomness: another text each time, and the same ones in each run. */
+  /** A deterministic stand-in for randomness: a new value each time, and the same sequence in each run. */
   secret(bytes: number): string {
     this.#secrets += 1;
     return String(this.#secrets).padStart(bytes, 's');
@@ -59,7 +59,7 @@ export class SimulatedApi {
     return list;
   }
 
-  /** So much of the history has every change of a kind. */
+  /** Returns the length of the history up to a kind's last change. */
   changedAt(kind: string): number {
     return this.#changedAt.get(kind) ?? 0;
   }
@@ -77,7 +77,7 @@ export class SimulatedApi {
     if (live === undefined && uid !== undefined) throw refusal(object, 409, 'Conflict');
     if (live !== undefined) this.#check(live, object.metadata);
     const before = this.#applied.get(key);
-    // What a plain create gave belongs to another manager, as far as the API server is concerned.
+    // The API server attributes the fields of a plain create to another manager.
     if (live === undefined || before !== undefined) this.#applied.set(key, next);
     return live === undefined ? this.#add(next) : this.#put(live, applied(live, next, before) as Manifest);
   }

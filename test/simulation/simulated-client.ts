@@ -1,10 +1,10 @@
-/** The verbs of the API client that a controller uses, on a simulated API server. */
+/** The methods of the API client that a controller uses, backed by a simulated API server. */
 import type { ObjectMeta, ObjectRef, ResourceType } from '../../src/kube/kube-object.ts';
 import type { Selector } from '../../src/kube/list.ts';
 import type { Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import type { Precondition, SimulatedApi } from './simulated-api.ts';
 
-/** Brings a request to the API server and its answer back, or does not. */
+/** Carries a request to the API server and its response back, or loses either. */
 export type Carrier = <T>(request: () => T, signal?: AbortSignal) => Promise<T>;
 
 interface Options {

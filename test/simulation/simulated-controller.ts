@@ -1,8 +1,7 @@
 /**
- * A process of Holdfast's controller on a simulated cluster, with the real platform and the real rounds.
- * Its cache follows each kind of object at a pace of its own. It can be killed after any write, and frozen
- * before any: it then goes on with what it had decided, whatever has happened since. It believes that it
- * leads all the time, since a lease fences nothing.
+ * A controller process on a simulated cluster, with the real platform and reconcile code. Its cache follows each kind
+ * of object at its own pace. It can be killed after any write, or frozen before one, after which it continues with its
+ * stale decision. It always believes that it is the leader, because a lease is not a fence.
  */
 import { LoadScaling } from '../../src/controller/load-scaling.ts';
 import { PerApp } from '../../src/platform/kubernetes/per-app.ts';
@@ -35,30 +34,30 @@ export const KINDS: readonly Kind[] = [
 ];
 export const IMAGES = { holdfast: 'holdfast:1', database: 'holdfast-database:1', pullPolicy: 'Never' };
 
-/** A controller that does something wrong, to see that it is caught. */
+/** A deliberately broken controller, which the checks must catch. */
 export type Variant = (platform: ClusterPlatform) => ReconcilePlatform<ClusterPrepared>;
 
 type VariantParts = Awaited<ReturnType<ReconcileContext['parts']>>;
 
-/** The end of the process: nothing catches it. */
+/** Simulates the death of the process. Nothing catches it. */
 class Killed extends Error {}
 
 export interface Fate {
-  /** Writes after which the process dies; undefined: it lives. */
+  /** The process dies after this many writes. By default it lives. */
   readonly dieAfter?: number;
   /**
-   * What the network does to the write with this number from 0. A `late` one is given up, and arrives when `deliver` is called; after
-   * `cut` no write of the round arrives.
+   * What the network does to the write with this index. A `late` write times out, and arrives when `deliver` is called.
+   * After `cut`, no write of this reconciliation arrives.
    */
   readonly network?: { readonly atWrite: number; readonly does: 'cut' | 'late' | 'unanswered' };
-  /** Called before each write with its number from 0; what it gives is waited for. */
+  /** Called and awaited before each write, with its index. */
   readonly beforeWrite?: (n: number) => Promise<void> | undefined;
 }
 
 interface Cluster {
   readonly api: SimulatedApi;
   readonly routers: SimulatedRouters;
-  /** Asked for each round. */
+  /** Called for each reconciliation. */
   readonly computed: () => RoundCache;
 }
 
@@ -70,7 +69,7 @@ export class SimulatedController {
   readonly #computed: () => RoundCache;
   readonly #scaling = new PerApp(() => new LoadScaling());
   readonly #databaseTurns = new DatabaseTurns(() => undefined);
-  /** Of no application here. */
+  /** No application in this simulation uses handoff. */
   readonly #sessions = new ClusterSessions({
     wake: () => undefined,
     mayAct: () => true,
@@ -86,7 +85,7 @@ export class SimulatedController {
   #view: ClusterView | undefined;
   /** Requests to write, whether they changed anything or not. */
   writes = 0;
-  /** How often it has died, stood still, worked from an old cache, or was hindered by the network. */
+  /** How often it has died, frozen, used a stale cache, or met a network fault. */
   mishaps = 0;
   readonly #late: (() => unknown)[] = [];
 
@@ -98,12 +97,12 @@ export class SimulatedController {
     this.#variant = variant;
   }
 
-  /** Something has happened that it has not heard of, or that nothing tells of. */
+  /** Whether there is a change that it has not seen, or one that no watch reports. */
   get hasNews(): boolean {
     return this.#awaitsRouters || [...this.#seen.values()].some((seen) => seen < this.#api.history.length);
   }
 
-  /** No write of it is on its way. */
+  /** Whether none of its writes is in flight. */
   get isIdle(): boolean {
     return !this.#isInRound && this.#late.length === 0;
   }
@@ -113,7 +112,7 @@ export class SimulatedController {
     return KINDS.some((kind) => (this.#seen.get(kind) ?? 0) < this.#api.changedAt(kind));
   }
 
-  /** Learns of what has happened, of some kinds only if told so. */
+  /** Updates its cache, optionally for some kinds only. */
   catchUp(kinds: readonly Kind[] = KINDS): void {
     for (const kind of kinds) {
       const objects = this.#cache.get(kind);
@@ -134,7 +133,7 @@ export class SimulatedController {
     return this.#view;
   }
 
-  /** One round. What goes wrong because something else was quicker, or by its own death, is left to the next one. */
+  /** Reconciles once. A conflict or its own death is left to the next reconciliation. */
   async round(fate: Fate = {}): Promise<void> {
     const object = this.#cache.get('App')?.get(this.#app) as AppObject | undefined;
     if (object === undefined) return;
@@ -175,7 +174,7 @@ export class SimulatedController {
     this.#awaitsRouters = looked?.result.awaitsRouters === true;
   }
 
-  /** Writes that were given up arrive after all, the last one first. */
+  /** Delivers the timed-out writes after all, newest first. */
   deliver(): void {
     for (const change of this.#late.splice(0).toReversed())
       try {
@@ -215,7 +214,7 @@ export class SimulatedController {
       return result;
     };
     const client = verbsOf(api, (request) => Promise.resolve(request()), write);
-    // Of the client's verbs these are all that a round uses.
+    // A reconciliation uses only these methods of the client.
     return client as unknown as KubeClient;
   }
 }

@@ -1,8 +1,7 @@
 /**
- * Kubernetes' own controllers, crudely: Deployments are rolled out one pod at a time, a StatefulSet has its
- * pod, an autoscaler keeps its bounds, a Job applies its files or fails. A pod gets ready on the tick after
- * it was made if its image is any good, its Secrets are there, and the migrations that it waits for are
- * applied. Everything goes by ticks of one second.
+ * A crude model of Kubernetes' own controllers: a Deployment rolls one pod at a time, a StatefulSet has its pod, an
+ * autoscaler keeps its bounds, and a Job applies its files or fails. A pod becomes ready one tick after its creation if
+ * its image works, its Secrets exist, and its migrations are applied. A tick is one second.
  */
 import type { Deployment, Job, Pod, Secret } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { conditionOf } from '../../src/platform/kubernetes/observe/kinds.ts';
@@ -49,7 +48,7 @@ export class SimulatedKubernetes {
   readonly #api: SimulatedApi;
   /** The files, by image, whose migrations are applied. */
   readonly migrated = new Set<string>();
-  /** Of each rollout: how far it was, and since when. */
+  /** Each rollout's progress, and since when it has not changed. */
   readonly #progress = new Map<string, { readonly state: string; readonly since: number }>();
   readonly #hashes = new WeakMap<Template, string>();
   #pods = 0;
@@ -68,7 +67,7 @@ export class SimulatedKubernetes {
     for (const deployment of api.all('Deployment')) this.#roll(deployment as Templated);
   }
 
-  /** A pod that was told to end is gone; one that can work is ready. */
+  /** Removes a terminating pod, and makes a working one ready. */
   #live(pod: Manifest & Pod): void {
     if (pod.metadata.deletionTimestamp !== undefined) return this.#api.remove('Pod', pod.metadata);
     const isReady = this.#canWork(pod.spec as unknown as PodSpec);

@@ -1,4 +1,4 @@
-/** The routers of a simulated cluster: each takes up on a tick what was published and ready before it. */
+/** The routers of a simulated cluster. On each tick they pick up what was published and ready before it. */
 import type { AskRouters } from '../../src/platform/kubernetes/router-states.ts';
 import { SERVICE_LABEL } from '../../src/platform/kubernetes/objects/names.ts';
 import { conditionOf, type ConfigMap, type Pod } from '../../src/platform/kubernetes/observe/kinds.ts';
@@ -12,9 +12,9 @@ export class SimulatedRouters {
   readonly #api: SimulatedApi;
   /** By pod name. */
   readonly #states = new Map<string, RouterState>();
-  /** Names of routers that take up nothing new. */
+  /** The names of the routers that have stopped picking up changes. */
   readonly stuck = new Set<string>();
-  /** Questions so far. */
+  /** The number of requests so far. */
   questions = 0;
   readonly #computed: () => RoundCache;
 
@@ -23,7 +23,7 @@ export class SimulatedRouters {
     this.#api = api;
   }
 
-  /** How controllers ask them. */
+  /** The interface through which controllers query them. */
   readonly ask: AskRouters = () => ({
     users: () => Promise.resolve(undefined),
     state: ({ metadata }) => {
@@ -42,7 +42,7 @@ export class SimulatedRouters {
     return this.#states.get(router.metadata.name);
   }
 
-  /** What a router has that is up to date; undefined before anything is published. */
+  /** Returns the state of an up-to-date router, or undefined before anything is published. */
   published(): RouterState | undefined {
     const maps = this.#api.all('ConfigMap') as (Manifest & ConfigMap)[];
     const text = maps.map(({ data }) => data?.['structure']).find((found) => found !== undefined);

@@ -1,4 +1,4 @@
-/** A simulated cluster with one application and two controllers that both believe to lead. */
+/** A simulated cluster with one application and two controllers that both believe they are the leader. */
 import assert from 'node:assert/strict';
 import { digest, type Manifest } from '../../src/platform/kubernetes/objects/manifest.ts';
 import { ANNOTATIONS } from '../../src/platform/kubernetes/objects/names.ts';
@@ -17,9 +17,9 @@ import { SimulatedRouters } from './simulated-routers.ts';
 import { BROKEN, DEADLINE, SimulatedKubernetes } from './simulated-kubernetes.ts';
 
 export const APP = 'shop';
-/** Ticks without a change after which nothing will change by itself any more: longer than a rollout may stand still. */
+/** After this many ticks without a change, nothing will change by itself. It is longer than a rollout's deadline. */
 const QUIET = DEADLINE + 2;
-/** A cluster that is still not at rest by then never will be; ticks. */
+/** A cluster that has not settled after this many ticks never will. */
 const FOREVER = 300;
 
 export interface Release {
@@ -76,12 +76,12 @@ const NAMES = {
 export interface SimulationOptions {
   readonly checksVersions?: boolean;
   readonly variant?: Variant;
-  /** What a round finds computed. That decides nothing, so controllers and stories may share it. */
+  /** The cache of rendered objects. It affects no decision, so controllers and runs may share it. */
   readonly computed?: () => RoundCache;
 }
 
 export class Simulation {
-  /** All that a controller can hear of. */
+  /** All kinds that a controller watches. */
   readonly kinds = KINDS;
   readonly api: SimulatedApi;
   readonly kubernetes: SimulatedKubernetes;
@@ -137,7 +137,9 @@ export class Simulation {
     this.api.remove(kind, { name });
   }
 
-  /** A table can't be known to have been there while the App does not tell of it, or a controller has not heard of that. */
+  /**
+   * A controller can know that a table existed only once the App's status reports it and the controller has seen that.
+   */
   #isKnown(name: string): boolean {
     const { table = '{}' } = (this.api.get('ConfigMap', { name }) as ConfigMap | undefined)?.data ?? {};
     const { epoch } = JSON.parse(table) as { epoch?: number };
@@ -152,7 +154,7 @@ export class Simulation {
     this.lose('Pod', pods[which % pods.length]?.metadata.name ?? '');
   }
 
-  /** One that stands still goes on. */
+  /** Stalls a router, or resumes a stalled one. */
   stallRouter(which: number): void {
     const { ready, stuck } = this.routers;
     const name = ready[which % ready.length]?.metadata.name;
@@ -161,7 +163,7 @@ export class Simulation {
     this.#harms += 1;
   }
 
-  /** How many have come about; one that was meant for a write that nobody made does not count. */
+  /** The number of faults that took effect. One that was aimed at a write which never happened does not count. */
   get faults(): number {
     return this.controllers.reduce((sum, { mishaps }) => sum + mishaps, this.#harms);
   }
@@ -176,7 +178,7 @@ export class Simulation {
     this.check();
   }
 
-  /** Nothing more happens to anybody, until nothing changes any more. It does come to rest, and then nobody writes. */
+  /** Runs without faults until nothing changes, and checks that the cluster settles and nothing more is written. */
   async settle(): Promise<void> {
     await this.#rest();
     // Deadlines pass within a few ticks here, but the controller gives a release its real time with the database.
@@ -230,7 +232,7 @@ export class Simulation {
     return found;
   }
 
-  /** What there is, without what is different each time by its nature. */
+  /** Returns the cluster's state without the fields that naturally differ between runs. */
   state(): Record<string, unknown> {
     const objects = this.api
       .all()
@@ -252,12 +254,15 @@ export type SimulatedDeployment = Manifest & {
   };
 };
 
-/** By which a refusal names what was refused. */
+/** Returns the digest by which a refusal names the refused spec. */
 export function digestOf(release: Release): string {
   return digest(specOf(release));
 }
 
-/** A release that a spec may be of. @throws AssertionError when it is none of them */
+/**
+ * Returns the release that a spec belongs to.
+ * @throws AssertionError when it is none of them
+ */
 export function releaseOf(spec: unknown, releases: readonly Release[]): Release {
   const found = releases.find((release) => digestOf(release) === digest(spec));
   assert.ok(found, `it is one of the releases: ${JSON.stringify(spec)}`);
@@ -269,7 +274,7 @@ interface AppStatus {
   readonly services?: readonly { readonly epoch?: number }[];
 }
 
-/** Pods, migrations and the lease depend on the way; the App is the input. */
+/** Pods, Jobs and the lease depend on the path that was taken, and the App is the input. */
 const OMITTED = new Set(['Event', 'App', 'Pod', 'Job', 'Node', 'StorageClass', 'Lease']);
 
 function essence(object: Manifest): unknown {

@@ -1,4 +1,4 @@
-/** Long stories of faults, each from a seed: an installation, whatever may happen, and a last release. */
+/** Long seeded fault sequences. Each has an installation, random faults and releases, and a final release. */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { RoundCache } from '../../src/platform/kubernetes/round-cache.ts';
@@ -7,12 +7,12 @@ import { Simulation, type Release, type SimulationOptions } from './simulation.t
 
 const STEPS = 400;
 export const FIRST: Release = { number: 1, kind: 'good', files: 1, more: false };
-/** No story tells of it, so it was never refused. */
+/** No sequence uses this release, so it was never refused. */
 export const LAST: Release = { number: 9, kind: 'good', files: 9, more: false };
 /** More than there are releases. */
 const SPECS = 100;
 
-/** No round finds anything computed. */
+/** Disables the cache of rendered objects. */
 export const COMPUTES_ANEW: SimulationOptions = { computed: () => new RoundCache() };
 
 export async function told(
@@ -30,9 +30,9 @@ export async function told(
 }
 
 export interface Stories {
-  /** So many at least. */
+  /** The minimum number of faults. */
   readonly faults: number;
-  /** Of the first story, and from each to the next. */
+  /** The seed of the first sequence, and the step to the next one. */
   readonly seed: number;
   readonly stride: number;
 }

@@ -1,4 +1,4 @@
-/** A thread that tells its share of the stories. */
+/** A worker thread that runs its share of the fault sequences. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { tell, type Stories } from './stories.ts';
 

@@ -1,7 +1,7 @@
 /**
- * Time that passes only when everything has been done that is due, so that days take seconds and the same seed is the same run. What
- * reads the clocks of Node or waits for its timers while this is in force gets this time. Timers belong to the process in which they were set: they stand still
- * while it is frozen, and are gone with it.
+ * Virtual time, which advances only when everything that is due has run. Days take seconds, and the same seed gives the
+ * same run. While it is installed, it replaces Node's clocks and timers. A timer belongs to the process that set it: it
+ * pauses while the process is frozen, and dies with it.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
@@ -11,7 +11,7 @@ import timers from 'node:timers/promises';
 export class SimulatedProcess {
   isAlive = true;
   isFrozen = false;
-  /** What its clock that never goes back showed at the beginning, and how far its time of day is off; ms. */
+  /** The initial value of its monotonic clock, and the offset of its wall clock, in ms. */
   uptime = 0;
   skew = 0;
   /** What was due while it was frozen. */
@@ -50,7 +50,7 @@ const REAL = {
 export class VirtualTime implements Disposable {
   /** In ms. */
   now = 0;
-  /** What belongs to no process of its own: networks, and clients. */
+  /** The owner of everything that belongs to no simulated process, such as networks and clients. */
   readonly world = new SimulatedProcess();
   /** A fault of the simulation itself, which ends it. */
   fault: Error | undefined;
@@ -123,7 +123,7 @@ export class VirtualTime implements Disposable {
       signal?.addEventListener('abort', refuse, { once: true });
     });
 
-  /** @param owner the process that does it; without it the one that is at work */
+  /** @param owner the process that runs it; the default is the current one */
   after(ms: number, act: () => unknown, owner = this.#atWork): Event {
     const at = this.now + Math.max(0, ms);
     const event: Event = { at, order: (this.#order += 1), owner, act, isOver: false };
@@ -131,7 +131,7 @@ export class VirtualTime implements Disposable {
     return event;
   }
 
-  /** Does something as a process, with everything that follows from it. */
+  /** Runs `act`, and everything that it schedules, as this process. */
   as<T>(owner: SimulatedProcess, act: () => T): T {
     return this.#current.run(owner, act);
   }
@@ -141,7 +141,7 @@ export class VirtualTime implements Disposable {
     if (!isFrozen) for (const act of owner.late.splice(0)) this.after(0, act, owner);
   }
 
-  /** Lets time pass until then. */
+  /** Advances time until the condition holds. */
   async until(isOver: () => boolean): Promise<void> {
     while (!isOver()) {
       if (this.fault !== undefined) throw this.fault;
@@ -155,12 +155,12 @@ export class VirtualTime implements Disposable {
         continue;
       }
       this.#current.run(owner, act);
-      // Whatever has become possible by that is done before anything else.
+      // Pending promise callbacks run before the next event.
       await new Promise((resolve) => settle(resolve));
     }
   }
 
-  /** A heap: the first that is due is at the front. */
+  /** The events form a min-heap by due time. */
   #push(event: Event): void {
     const events = this.#events;
     let at = events.length;
@@ -188,7 +188,7 @@ export class VirtualTime implements Disposable {
     return first;
   }
 
-  /** Where the earlier one is of the two below a place. */
+  /** Returns the index of the earlier of a heap node's two children. */
   #below(at: number): number {
     const [left, right] = [this.#events[2 * at + 1], this.#events[2 * at + 2]];
     return 2 * at + (left !== undefined && right !== undefined && isBefore(right, left) ? 2 : 1);

@@ -1,7 +1,6 @@
 /**
- * An application in a temporary folder, driven by the command line as a user would. However a test ends,
- * `dispose` leaves no process and no file of it behind. Its processes are found by what the kernel says
- * of them, not by the application's own records.
+ * An application in a temporary folder, driven through the command line as a user would. However a test ends, `dispose`
+ * leaves no process or file behind. Processes are found through /proc, not through the application's own records.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
@@ -16,7 +15,7 @@ import { eventually } from './haproxy.ts';
 import { keepLog } from './kept-logs.ts';
 import { program } from './programs.ts';
 
-/** A verb that has not ended after this is killed and the test fails; ms. */
+/** A command that runs longer than this is killed, and the test fails, in ms. */
 export const VERB_TIMEOUT_MS = 60_000;
 
 export interface AppFolderOptions {
@@ -24,9 +23,9 @@ export interface AppFolderOptions {
   readonly files?: Readonly<Record<string, string>>;
   /** The folder's own name, below a temporary one. */
   readonly name?: string;
-  /** Who owns the folder and runs the verbs, instead of the user of this process. */
+  /** The user who owns the folder and runs the commands. The default is this process's user. */
   readonly user?: number;
-  /** Added to the environment of the verbs. */
+  /** Added to the environment of the commands. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -37,23 +36,23 @@ export interface Result {
   readonly stderr: string;
 }
 
-/** A verb that runs. */
+/** A running command. */
 export interface Running {
   readonly pid: number;
   readonly result: Promise<Result>;
-  /** What it has written so far, to either output. */
+  /** Returns its output so far, from both streams. */
   output(): string;
   signal(signal: NodeJS.Signals): void;
 }
 
-/** A process of the application, its controller and verbs included. */
+/** A process of the application, including its controller and commands. */
 export interface FoundProcess {
   readonly pid: number;
   /** The program and its arguments. */
   readonly command: readonly string[];
-  /** `login-1`, `database` or `router`; none for the controller, the verbs and what they run. */
+  /** `login-1`, `database` or `router`. The controller, commands and their children have none. */
   readonly id?: string;
-  /** One for each start of an id. */
+  /** The tag, which is unique to each start. */
   readonly mark?: string;
 }
 
@@ -101,7 +100,7 @@ export class AppFolder implements AsyncDisposable {
     await writeFile(file, after);
   }
 
-  /** Starts a verb in the folder. It is killed, and its result rejects, when it takes too long. */
+  /** Starts a command in the folder. If it takes too long it is killed, and its result rejects. */
   start(args: readonly string[], timeoutMs = VERB_TIMEOUT_MS): Running {
     const { user, env } = this.#options;
     const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
@@ -124,19 +123,25 @@ export class AppFolder implements AsyncDisposable {
     return { pid, result, output: () => output.both, signal: (signal) => child.kill(signal) };
   }
 
-  /** Runs a verb to its end, whatever that is. */
+  /** Runs a command to completion, whatever its exit code. */
   async run(args: readonly string[], timeoutMs?: number): Promise<Result> {
     return this.start(args, timeoutMs).result;
   }
 
-  /** Runs a verb that must succeed. @throws with its output otherwise */
+  /**
+   * Runs a command that must succeed.
+   * @throws with its output otherwise
+   */
   async must(...args: readonly string[]): Promise<Result> {
     const result = await this.run(args);
     if (result.code === 0) return result;
     throw new Error(`${args.join(' ')} ended with ${result.code}: ${result.stdout}${result.stderr}`);
   }
 
-  /** What the controller says, ready or not. @throws when none runs */
+  /**
+   * Returns the controller's status, ready or not.
+   * @throws when no controller runs
+   */
   async status(): Promise<Status> {
     // Another user's socket may lie elsewhere.
     if (this.#options.user !== undefined)
@@ -167,13 +172,13 @@ export class AppFolder implements AsyncDisposable {
 
   /** The pid of the controller of `up --detach`. */
   controllerPid(): number | undefined {
-    // Options of node may stand before the program.
+    // Node's options may precede the program.
     const isController = ({ command }: FoundProcess): boolean =>
       command[command.indexOf(program) + 1] === 'controller';
     return this.processes().find(isController)?.pid;
   }
 
-  /** Ends the controller as a crash would, and waits until it is gone. False when none runs. */
+  /** Kills the controller and waits until it is gone. Returns false when none is running. */
   async killController(): Promise<boolean> {
     const pid = this.controllerPid();
     if (pid === undefined) return false;
@@ -182,7 +187,7 @@ export class AppFolder implements AsyncDisposable {
     return true;
   }
 
-  /** @throws naming what still runs; the controller may take a moment for its own end. */
+  /** @throws with the processes that still run, after giving the controller a moment to exit */
   async requireEnded(): Promise<void> {
     try {
       await eventually('nothing runs', () => this.processes().length === 0);
@@ -192,10 +197,10 @@ export class AppFolder implements AsyncDisposable {
     }
   }
 
-  /** Ends everything at once, and removes it. */
+  /** Kills all processes and removes the folder. */
   async dispose(): Promise<void> {
     try {
-      // Controllers and verbs first: they would start others.
+      // Controllers and commands are killed first, because they would start other processes.
       const all = this.processes().toSorted(
         (a, b) => Number(a.id !== undefined) - Number(b.id !== undefined),
       );
@@ -265,12 +270,12 @@ function inspect(pid: number): (FoundProcess & { cwd: string }) | undefined {
     if (command.length === 0) return undefined;
     return { pid, cwd, command, ...(mark === undefined ? {} : { mark, id: mark.split('/')[1] ?? '' }) };
   } catch {
-    // It has ended meanwhile, or is not ours.
+    // It has exited meanwhile, or belongs to another user.
     return undefined;
   }
 }
 
-/** Ends a process at once, if it has not ended by itself. */
+/** Kills a process, unless it has already exited. */
 export function killNow(pid: number): void {
   try {
     process.kill(pid, 'SIGKILL');

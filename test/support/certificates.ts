@@ -16,8 +16,8 @@ export interface TestCertificate {
 }
 
 /**
- * @param name of the subject, by which tests tell certificates apart
- * @param options.names whom it is for, as openssl writes it
+ * @param name the subject, by which tests tell certificates apart
+ * @param options.names the subject alternative names, in openssl's syntax
  */
 export async function makeCertificate(
   name: string,

@@ -1,6 +1,6 @@
 /**
- * Ports for servers that a test starts later. They lie below those that Holdfast and the kernel give out: the kernel may give a port
- * that it has named to the next listener or connection.
+ * Picks ports for servers that a test starts later. They are below the ranges that Holdfast and the kernel allocate
+ * from, because the kernel may give a port that it has just reported as free to the next listener or connection.
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -9,7 +9,7 @@ import { createServer } from 'node:net';
 const FIRST = 11_000;
 const COUNT = 9_000;
 
-/** In turn, so that none is named twice; processes that share a network begin at different ones. */
+/** Ports are handed out in turn, so none is used twice. Processes that share a network start at different ones. */
 let turn = randomInt(COUNT);
 
 /** A port that was free a moment ago. */

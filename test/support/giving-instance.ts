@@ -1,4 +1,4 @@
-/** An instance that hands over whatever it is asked for, and notes what it was asked and told. */
+/** A fake instance that hands off any slots it is asked for, and records the requests and tables that it receives. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -9,12 +9,12 @@ export interface GivingInstance extends AsyncDisposable {
   readonly member: Member;
   /** How many slots it was asked for, each time. */
   readonly asked: number[];
-  /** The tables that it was told: epoch, and `changes` or `whole`. */
+  /** The tables that it received: the epoch, and `changes` or `whole`. */
   readonly told: string[];
 }
 
 export interface GivingOptions {
-  /** It knows whole tables only. */
+  /** It accepts only whole tables. */
   readonly isPlain?: boolean;
   /** Called when it is asked for slots, before it answers. */
   readonly onAsked?: () => void;

@@ -1,6 +1,6 @@
 /**
- * A real HAProxy for a test, run from files in a folder of its own as a platform would run it, and
- * small HTTP servers in this process as the instances behind it. `close` ends everything.
+ * A real HAProxy for a test, run from its own folder as a platform would run it, with small in-process HTTP servers as
+ * its instances. `close` stops everything.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -27,7 +27,9 @@ import { freePort } from './free-port.ts';
 export const HOST = '127.0.0.1';
 /** Long enough for a machine that does twenty other things. */
 const CONDITION_TIMEOUT_MS = 120_000;
-/** As the product does: a second reload before the first one is done loses the pins. */
+/**
+ * As in the product, the signal is repeated only after a pause, because overlapping reloads lose the sticky sessions.
+ */
 const SIGNAL_AGAIN_MS = 3_000;
 
 /** HAProxy's program; ordinary users often lack `/usr/sbin` in their PATH. */
@@ -54,7 +56,7 @@ export async function eventually(what: string, isSo: () => Promise<boolean> | bo
   }
 }
 
-/** One instance: answers with its own name, counts what each user has asked of it, as sessions would. */
+/** An instance that responds with its own name, and counts each user's requests as a session would. */
 export class TestInstance {
   readonly name: string;
   readonly users = new Map<string, number>();
@@ -86,7 +88,7 @@ export class TestInstance {
     this.#answer = answer;
   }
 
-  /** What to do with a connection that a client asks to upgrade; it is cut with the instance. */
+  /** Handles an upgraded connection, which is closed together with the instance. */
   set upgrade(upgrade: (socket: Duplex, request: IncomingMessage) => void) {
     this.#server.removeAllListeners('upgrade').on('upgrade', (request: IncomingMessage, socket: Duplex) => {
       this.#upgraded.add(socket);
@@ -102,7 +104,7 @@ export class TestInstance {
     return this;
   }
 
-  /** Ends it as a crash would: connections are cut, the port refuses. */
+  /** Simulates a crash: connections are reset and the port refuses new ones. */
   async crash(): Promise<void> {
     if (!this.#server.listening) return;
     const closed = new Promise((resolve) => this.#server.close(resolve));
@@ -176,7 +178,7 @@ export class TestRouter {
     await writeFile(this.configFile, this.change(config));
   }
 
-  /** Starts HAProxy from the files there are, and waits until it is in force. */
+  /** Starts HAProxy from the existing files, and waits until this generation is active. */
   async start(generation: string): Promise<void> {
     const child = spawn(this.#binary, haproxyArguments(this.configFile), {
       cwd: this.folder,
@@ -210,7 +212,7 @@ export class TestRouter {
     });
   }
 
-  /** Ends master and workers at once, as a machine's out-of-memory killer would. */
+  /** Kills the master and its workers at once, as the OOM killer would. */
   async kill(): Promise<void> {
     const child = this.#process;
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;

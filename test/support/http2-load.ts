@@ -1,4 +1,4 @@
-/** Clients of HTTP/2 who ask one thing after the other, and connect again only when they are asked to leave. */
+/** HTTP/2 clients that send one request after another, and reconnect only after a GOAWAY. */
 import { once } from 'node:events';
 import {
   connect,
@@ -20,15 +20,16 @@ export class Http2Client {
     this.#origin = origin;
   }
 
-  /** It keeps a connection over which it may ask. */
+  /** Whether it has a connection that still accepts requests. */
   get isConnected(): boolean {
     return this.#session !== undefined && !this.#session.closed && !this.#session.destroyed;
   }
 
   /**
-   * As a browser does, it asks again over a new connection what was on its way when the server closed the old one: that was
-   * refused, so nobody has worked on it.
-   * @returns status and body @throws when the request fails
+   * Sends a request. As a browser does, it retries on a new connection when the server refused the stream while closing
+   * the old one, because such a request was never processed.
+   * @returns the status and body
+   * @throws when the request fails
    */
   async ask(headers: OutgoingHttpHeaders): Promise<{ status: number; body: string }> {
     const session = this.#connected();
@@ -59,7 +60,7 @@ export class Http2Client {
     if (this.#session !== undefined && this.isConnected) return this.#session;
     this.connections += 1;
     const session = connect(this.#origin, { rejectUnauthorized: false });
-    // What fails is told by the requests.
+    // Errors are reported by the requests.
     session.on('error', () => undefined);
     this.#session = session;
     return session;

@@ -1,12 +1,12 @@
 /**
- * The ends of logs, for whoever has to understand why a test failed: what wrote them is gone by then. A run of tests names
- * a file for them, and shows those of the tests that have failed.
+ * Keeps the tails of logs, to explain a failed test after its processes are gone. The test runner names a file for
+ * them, and prints those of the failed tests.
  */
 import { appendFileSync } from 'node:fs';
 import { getTestContext } from 'node:test';
 
 export const LOGS_VARIABLE = 'HOLDFAST_TEST_LOGS';
-/** Characters. */
+/** The number of characters that are kept. */
 const END = 1_500;
 
 export interface KeptLog {

@@ -1,7 +1,6 @@
 /**
- * A real MariaDB server for a test, in a folder of its own that goes with it. System tables are made once
- * and copied. Commits of such a server survive its kill, but not a power cut: that is faster,
- * and no test cuts the power.
+ * A real MariaDB server for a test, in a folder that is removed with it. The system tables are created once and copied.
+ * Its commits survive a kill but not a power cut, which is faster and enough for these tests.
  */
 
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -30,13 +29,13 @@ export interface TestServer {
   urlOf(account: { user: string; password: string }): string;
   /** Starts it (again), with these accounts or the ones before; ready when this resolves. */
   start(accounts?: DatabaseAccounts): Promise<void>;
-  /** Ends it at once by SIGKILL. */
+  /** Kills it with SIGKILL. */
   kill(): Promise<void>;
-  /** Ends it in an orderly way. */
+  /** Shuts it down cleanly. */
   stop(): Promise<void>;
   /** What it has written to its error log since it was started last. */
   log(): string;
-  /** Ends it and removes its folder. */
+  /** Stops it and removes its folder. */
   close(): Promise<void>;
 }
 
@@ -178,8 +177,8 @@ class MariadbProcess implements TestServer {
 }
 
 /**
- * Less to write to the disk; what a kill of the process can lose stays the same. No certificate, which takes a server
- * from 11.4 on seconds to make, at each start.
+ * These options write less to disk without changing what a kill can lose. They also skip the TLS certificate, which a
+ * server from 11.4 on takes seconds to generate at each start.
  */
 const fast = [
   '--skip-ssl',

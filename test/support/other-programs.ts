@@ -1,4 +1,4 @@
-/** Tests once more, which find other programs by PATH. */
+/** Runs tests again with a PATH that finds other versions of the programs. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

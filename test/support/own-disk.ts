@@ -1,13 +1,13 @@
 /**
- * A disk of its own for a test, whose power can be cut: then it has what was synced, and nothing that still was in memory. Only
- * root can have one.
+ * A private disk whose power a test can cut. It then keeps what was synced, and loses what was still in memory. This
+ * needs root.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** EXT4_IOC_SHUTDOWN without writing anything any more, not even what its journal has in memory. */
+/** Issues EXT4_IOC_SHUTDOWN without flushing anything, not even the journal. */
 const SHUT_DOWN = `open(my $disk, "<", $ARGV[0]) or die $!;
   my $how = pack("L", 2);
   defined(ioctl($disk, 0x8004587d, $how)) or die $!;`;
@@ -33,7 +33,7 @@ export class OwnDisk implements AsyncDisposable {
     return disk;
   }
 
-  /** Why there can be none here; nothing when there can. */
+  /** Returns the reason why no such disk can be created here, if there is one. */
   static async obstacle(): Promise<string | undefined> {
     try {
       await (await OwnDisk.create(8))[Symbol.asyncDispose]();
@@ -43,17 +43,17 @@ export class OwnDisk implements AsyncDisposable {
     }
   }
 
-  /** All that was written so far is on it. */
+  /** Flushes everything that was written so far. */
   sync(): void {
     execFileSync('sync', ['--file-system', this.folder]);
   }
 
-  /** Whatever is written from now on is refused. */
+  /** Makes all further writes fail. */
   cutPower(): void {
     execFileSync('perl', ['-e', SHUT_DOWN, this.folder]);
   }
 
-  /** As it is when the machine starts again. Nobody may have a file of it open. */
+  /** Remounts the disk as after a reboot. No file on it may be open. */
   startAgain(): void {
     execFileSync('umount', [this.folder]);
     this.#mount();

@@ -1,6 +1,6 @@
 /**
- * The programs that tests start: Holdfast and the services of the fixtures. A run of several files compiles them once, each
- * into few files (test/runner/compiled.ts); otherwise they run from their sources, which takes twice as long to start.
+ * The programs that tests start: Holdfast and the fixture services. A run of several files bundles them once
+ * (test/runner/compiled.ts). Otherwise they run from source, which takes twice as long to start.
  */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,4 @@
-/** The same numbers for the same seed (mulberry32, by Tommy Ettinger). */
+/** A seeded random number generator (mulberry32, by Tommy Ettinger). */
 export interface Random {
   /** At least 0, less than 1. */
   next(): number;

@@ -23,7 +23,7 @@ export interface CheckedOut extends AsyncDisposable {
   readonly program: string;
 }
 
-/** The program as it was then, with the packages of now. Undefined when the clone does not reach back so far. */
+/** Checks out that version, with today's packages. Returns undefined when the clone is too shallow. */
 export async function checkOut(
   commit: string,
   paths = ['bin', 'src', 'package.json'],

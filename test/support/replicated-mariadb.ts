@@ -1,4 +1,4 @@
-/** A primary and a replica of it that takes what is written but applies nothing until it is told to. */
+/** A primary, and a replica that receives its writes but applies nothing until it is told to. */
 
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -7,9 +7,9 @@ import { startMariadb, testAccounts, type TestServer } from './mariadb.ts';
 export interface ReplicatedServers {
   readonly primary: TestServer;
   readonly replica: TestServer;
-  /** Lets the replica apply what it has, and all that comes. */
+  /** Lets the replica apply its backlog and everything after it. */
   catchUp(): Promise<void>;
-  /** Ends both. */
+  /** Stops both servers. */
   close(): Promise<void>;
 }
 

@@ -18,7 +18,7 @@ export const services = {
   caller: command('caller'),
   /** Answers `{pid}` once there is a file `go` in its folder. */
   patient: command('patient'),
-  /** Ends at once with exit code 1 and a line of output. */
+  /** Exits at once with code 1 and a line of output. */
   crashing: command('crashing'),
   /** Answers `/ready` with 503 for ever. */
   neverReady: command('never-ready'),
@@ -28,7 +28,7 @@ export const services = {
   sleeping: command('sleeping'),
   /** Writes N bytes of output when asked for `/?bytes=N`. */
   chatty: command('chatty'),
-  /** Ends at once when its database does not let it in. */
+  /** Exits at once when it cannot log in to its database. */
   accountant: command('accountant'),
   /** Logs in to its database for each request, and writes a row of the table `visit`. */
   visitors: command('visitors'),
@@ -36,6 +36,6 @@ export const services = {
   expressShop: command('express-shop'),
   /** Has its users' sessions in its memory; `POST /session` logs in, all else is 401 without that. */
   forgetful: command('forgetful'),
-  /** Too slow in a way of its own at each path; needs a database with a table `item`. */
+  /** Has a different bottleneck at each path. It needs a database with a table `item`. */
   bottlenecks: command('bottlenecks'),
 } as const;

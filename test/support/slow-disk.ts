@@ -2,7 +2,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 
-/** Until the end of the block: `await using`. @param delay of each fsync, ms */
+/**
+ * Delays every fsync until the result is disposed.
+ * @param delay in ms
+ */
 export async function slowDisk(pid: number, delay: number): Promise<AsyncDisposable> {
   const calls = 'fsync,fdatasync';
   const inject = `inject=${calls}:delay_exit=${delay * 1000}`;
@@ -14,11 +17,11 @@ export async function slowDisk(pid: number, delay: number): Promise<AsyncDisposa
     },
   );
   const ended = once(tracer, 'exit');
-  // It says so when it has attached itself to all threads.
+  // strace prints a line once it has attached to all threads.
   await Promise.race([once(tracer.stderr, 'data'), ended]);
   if (tracer.exitCode !== null) throw new Error(`strace ended with ${tracer.exitCode}`);
   return {
-    // A signal that it could answer would make it wait for each thread.
+    // A catchable signal would make strace wait for each thread.
     async [Symbol.asyncDispose]() {
       tracer.kill('SIGKILL');
       await ended;

@@ -1,6 +1,6 @@
 /**
- * The long drills: `npm test` has one of each kind; `npm run soak` and `npm run test:kubernetes`, which set HOLDFAST_SOAK,
- * have all of them. Files that are wholly of that kind are called `x.soak.ts`.
+ * Marks long tests. `npm test` runs one of each kind, while `npm run soak` and `npm run test:kubernetes` set
+ * HOLDFAST_SOAK and run all of them. Files with only such tests are named `x.soak.ts`.
  */
 import { describe, it, type TestContext, type TestOptions } from 'node:test';
 
@@ -16,7 +16,7 @@ export function soakGroup(name: string, options: TestOptions, group: () => void)
   if (IS_SOAK) void describe(name, options, group);
 }
 
-/** A count, or whatever else is greater in the soak. */
+/** Returns `long` in the soak, and `short` otherwise. */
 export function inSoak<T>(long: T, short: T): T {
   return IS_SOAK ? long : short;
 }

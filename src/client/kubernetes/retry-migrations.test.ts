@@ -73,7 +73,7 @@ const inForce = ({ memory }: Simulation): Release => releaseOf(memory.inForce, R
 
 test("a release that waits for a contract that can't start says so; `migrate run` replaces the Job and skips nothing", async () => {
   const simulation = await heldUpBy('contract');
-  assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`in force, ${WAY_OUT}`));
+  assert.match(simulation.condition('Ready')?.message ?? '', new RegExp(`active release, ${WAY_OUT}`));
   assert.equal(await migrateRun(simulation), 1);
   await untilStuck(simulation, 'contract');
   await simulation.settle();

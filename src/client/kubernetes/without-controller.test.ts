@@ -58,3 +58,9 @@ test('without a controller nothing is said to be ready that is not', () => {
     ],
   );
 });
+
+test('without a controller the ledger is ready only while one of its pods is', () => {
+  const stateWith = (isReady: boolean): string | undefined =>
+    withoutController({ ...SEEN, ledger: { state: 'ready' } }, [pod('l', 'ledger', isReady)]).ledger?.state;
+  assert.deepEqual([stateWith(true), stateWith(false)], ['ready', 'unknown']);
+});

@@ -1,6 +1,6 @@
 /**
- * Clients that write to the one address of an App's database, as its pods do, and remember outside of it what they were told of
- * each row.
+ * Clients that write to the one address of an App's database, as its pods do, and record the outcome of each row
+ * outside it.
  */
 import { Resolver } from 'node:dns/promises';
 import { connect, type Socket } from 'node:net';
@@ -17,20 +17,23 @@ type Told = 'acknowledged' | 'refused' | 'unknown';
 interface Write {
   readonly id: number;
   readonly told: Told;
-  /** When the answer came; ms of the monotonic clock. */
+  /** When the response arrived, in ms of the monotonic clock. */
   readonly at: number;
 }
 
 /** The server is read-only. */
 const READ_ONLY = 1290;
-/** How long a client waits for an answer, and at one of several addresses for a connection, as Node does; ms. */
+/** A client's timeout for a response, and for connecting to one of several addresses as Node does, in ms. */
 const ANSWER_TIMEOUT = 2_000;
 const CONNECT_TIMEOUT = 250;
 const DNS_PORT = 53;
 const PAUSE = 10;
 const GIVE_UP = 120_000;
 
-/** Whoever resolves names for pods, asked where it is: from here its Service may lead through a node that a test ends. */
+/**
+ * Returns a resolver that queries the cluster's DNS pod directly, because its Service may lead through a node that a
+ * test kills.
+ */
 export async function clusterResolver(client: KubeClient): Promise<Resolver> {
   type Slice = KubeObject & {
     readonly endpoints: readonly { readonly addresses: readonly string[] }[];
@@ -78,14 +81,14 @@ export class AddressWriters implements AsyncDisposable {
     }
   }
 
-  /** The longest time without an acknowledgement since a moment of the monotonic clock; ms. */
+  /** Returns the longest time without an acknowledgement since a monotonic time, in ms. */
   longestPause(since: number): number {
     const times = this.acknowledged.map(({ at }) => at).filter((at) => at >= since);
     const sorted = [since, ...times.toSorted((one, other) => one - other)];
     return Math.round(Math.max(...sorted.slice(1).map((at, index) => at - (sorted[index] ?? at))));
   }
 
-  /** What was acknowledged and is not there, and what was refused and is there; a sentence each. */
+  /** Returns a sentence for each acknowledged row that is missing, and each refused row that exists. */
   async contradictions(): Promise<string[]> {
     // Clients may go on meanwhile.
     const writes = [...this.writes];

@@ -1,6 +1,6 @@
 /**
- * A cluster whose owner has something to say about objects, as GKE Autopilot, Kyverno or Istio have: a mutating admission
- * webhook (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/) on this machine.
+ * A mutating admission webhook on this machine, like those of GKE Autopilot, Kyverno or Istio
+ * (https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/).
  */
 import { once } from 'node:events';
 import { createServer } from 'node:https';

@@ -1,10 +1,10 @@
-/** What pods asked of the API server: its audit log on a test cluster of our own, which has every request of theirs. */
+/** Reads the test cluster's audit log, which has every request that a pod has made to the API server. */
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { TestCluster } from './cluster.ts';
 
 export interface AuditedRequest {
-  /** When it was answered; ms since the epoch. */
+  /** When it was answered, in ms since the epoch. */
   readonly at: number;
   /** `system:serviceaccount:NAMESPACE:NAME` */
   readonly user: string;

@@ -1,6 +1,6 @@
 /**
- * The Kubernetes cluster that a test runs on: its own, on this machine, or with HOLDFAST_CONTEXT=NAME the one
- * of that kubectl context. Its own cluster always ends: by end(), and when this process dies by whatever means.
+ * The Kubernetes cluster that a test runs on: its own on this machine or, with HOLDFAST_CONTEXT=NAME, that kubectl
+ * context's. Its own cluster is always stopped, by `end()` or when this process dies.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -36,7 +36,7 @@ export interface TestCluster extends AsyncDisposable {
   kubectl(args: readonly string[], stdin?: string): Promise<string>;
   /** Imports image archives into every node that is on. */
   load(archives: readonly string[]): Promise<void>;
-  /** Power off, without a FIN to anybody. */
+  /** Powers the node off, without closing any connection. */
   killNode(node: number): Promise<void>;
   /** Power on; returns when the node is Ready. */
   reviveNode(node: number): Promise<void>;
@@ -46,11 +46,11 @@ export interface TestCluster extends AsyncDisposable {
   /** Stops every process of the node: a hang. */
   freezeNode(node: number): Promise<void>;
   thawNode(node: number): Promise<void>;
-  /** Stops its kubelet: its containers go on, but nobody hears of them. */
+  /** Stops the kubelet. Its containers keep running, but their state is no longer reported. */
   stopKubelet(node: number): Promise<void>;
   /** Starts another one; returns when the node is Ready. */
   startKubelet(node: number): Promise<void>;
-  /** Stops Kubernetes' own controllers: nobody is told of new endpoints, and no pod is made. */
+  /** Freezes Kubernetes' own controllers, so that no endpoint is updated and no pod is created. */
   freezeControllers(): Promise<void>;
   thawControllers(): Promise<void>;
   /** Stops it with Kubernetes' own controllers, which don't go on without it. */
@@ -61,15 +61,15 @@ export interface TestCluster extends AsyncDisposable {
   end(): Promise<void>;
 }
 
-/** Of one command of the script; the longest is an `up` that imports the base images. */
+/** The timeout of one script command. The longest is an `up` that imports the base images. */
 const commandTimeoutMs = 300_000;
 
-/** Until another test is done with a cluster that somebody holds; ms. */
+/** How long to wait until another test has released a shared cluster, in ms. */
 const takeWithinMs = 1_800_000;
 
 /**
- * Starts the cluster, or mends and takes over the one that is there. One process at a time has a cluster; others
- * wait. Where somebody else holds clusters (HOLDFAST_CLUSTER_POOL, HOLDFAST_CLUSTER_HELD), end() leaves them running.
+ * Starts the cluster, or repairs and reuses the existing one. One process has a cluster at a time, and others wait.
+ * When the runner holds the clusters (HOLDFAST_CLUSTER_POOL, HOLDFAST_CLUSTER_HELD), `end()` leaves them running.
  */
 export async function startCluster(options: ClusterOptions): Promise<TestCluster> {
   const context = process.env['HOLDFAST_CONTEXT'];
@@ -92,7 +92,7 @@ type Settings = Readonly<Record<string, string>>;
 
 interface Place {
   readonly settings: Settings;
-  /** What makes the cluster this process's. */
+  /** The process that holds the cluster's lock for this one. */
   readonly keeper: ChildProcess | undefined;
 }
 
@@ -128,8 +128,8 @@ async function oneOf(pool: readonly Settings[]): Promise<Place> {
 }
 
 /**
- * A process that has something, says so, and gives it back when its standard input ends, which happens at the latest
- * with this process; in a session of its own no terminal's Ctrl-C reaches it. Undefined if it could not have it.
+ * Starts a process that takes a lock, reports that, and releases it when its standard input closes, at the latest when
+ * this process exits. It has its own session, so Ctrl-C does not reach it. Returns undefined if the lock is taken.
  */
 async function keep(
   program: string,

@@ -25,7 +25,7 @@ import type { Holdfast } from './holdfast.ts';
 
 const NAME = 'community';
 const example = fileURLToPath(new URL('../../../examples/community', import.meta.url));
-/** Until an installation or a change is Ready, on a machine that is busy with something else too; ms. */
+/** How long an installation or a change may take to become Ready on a busy machine, in ms. */
 export const READY_WITHIN = 180_000;
 const GONE_WITHIN = 120_000;
 
@@ -129,12 +129,12 @@ export class Community implements AsyncDisposable {
     this.#spec.migrations = { path: './migrations', configMap: `migrations-${name}` };
   }
 
-  /** As the verb `scale` does. */
+  /** Does what `holdfast scale` does. */
   scale(counts: Readonly<Record<string, number>>): Promise<void> {
     return this.#wish((object, app) => scaleAnnotations(object, app, counts));
   }
 
-  /** As the verb `restart` does for each. */
+  /** Does what `holdfast restart` does, for each service. */
   async restart(...services: readonly string[]): Promise<void> {
     for (const service of services)
       await this.#wish((object, app) => restartAnnotations(object, app, service));
@@ -157,14 +157,14 @@ export class Community implements AsyncDisposable {
     return { ...(app?.status as AppState | undefined), generation: app?.metadata.generation ?? 0 };
   }
 
-  /** Undefined until the controller has looked at the spec as it is now. */
+  /** Returns undefined until the controller has observed the current spec. */
   async condition(type: string): Promise<Condition | undefined> {
     const { generation, observedGeneration, conditions } = await this.state();
     if (observedGeneration !== generation) return undefined;
     return conditionOf({ status: { conditions: conditions ?? [] } }, type);
   }
 
-  /** Waits until the spec as it is now is in force everywhere. */
+  /** Waits until the current spec is rolled out everywhere. */
   async ready(withinMs = READY_WITHIN): Promise<void> {
     await this.until('it is Ready', withinMs, async () => (await this.condition('Ready'))?.status === 'True');
   }
@@ -195,7 +195,7 @@ export class Community implements AsyncDisposable {
     return message;
   }
 
-  /** As `until`; what it gives up with says how the App is. */
+  /** Like `until`, but a timeout reports the App's state. */
   async until(what: string, withinMs: number, isSo: () => Promise<boolean>): Promise<void> {
     try {
       await until(what, withinMs, isSo);
@@ -208,12 +208,12 @@ export class Community implements AsyncDisposable {
     }
   }
 
-  /** What the controller has told of the App, in that order. */
+  /** Returns the controller's Events about the App, in order. */
   async events(): Promise<readonly ToldEvent[]> {
     return (await this.#told()).filter(({ about }) => about === 'App');
   }
 
-  /** The same and what went wrong around it, such as a container that was ended: for a failure to tell. */
+  /** Also returns the warnings about other objects, such as a killed container, for a failure message. */
   async story(): Promise<readonly string[]> {
     return (await this.#told()).map(({ text }) => text);
   }
@@ -267,7 +267,7 @@ export class Community implements AsyncDisposable {
     return `http://${clusterIP.includes(':') ? `[${clusterIP}]` : clusterIP}`;
   }
 
-  /** The value of one key of a Secret. */
+  /** Returns the value of one key of a Secret. */
   async secret(name: string, key: string): Promise<string> {
     const secret = await this.get<KubeObject & { readonly data?: Files }>(RESOURCE_TYPES.Secret, name);
     return Buffer.from(secret?.data?.[key] ?? '', 'base64').toString();
@@ -291,7 +291,7 @@ export class Community implements AsyncDisposable {
     await this.end();
   }
 
-  /** Nobody is there to be drained any more. */
+  /** Deletes the pods without a grace period, because there are no users left to drain. */
   async #hurryPods(): Promise<void> {
     for (const { metadata } of (await this.client.list(RESOURCE_TYPES.Pod, { namespace: this.namespace }))
       .items)

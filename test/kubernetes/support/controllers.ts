@@ -1,4 +1,4 @@
-/** The controllers of the installation: who leads, and faults of theirs. Their processes are this machine's too. */
+/** Finds the leading controller, and injects faults into controllers. Their processes are visible on this machine. */
 import { readFile } from 'node:fs/promises';
 import { objectPath, RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import type { Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
@@ -38,7 +38,9 @@ export async function successor(holdfast: Holdfast, before: string): Promise<str
   return now ?? '';
 }
 
-/** Ends a controller at once, and its lease with it: it is certainly dead, so nobody has to wait for that. */
+/**
+ * Kills a controller and releases its lease. It is certainly dead, so there is no need to wait for the lease to expire.
+ */
 export async function killController({ client }: Holdfast, name: string): Promise<void> {
   const ref = { namespace: CONTROLLER_NAMESPACE, name };
   const pod = await client.get<Pod>(RESOURCE_TYPES.Pod, ref);

@@ -1,6 +1,6 @@
 /**
- * What most of these tests begin with: Holdfast on the test cluster, the example in a namespace of its own, and
- * members of it who can log in. What has been started ends by disposing, and when a later step of the start fails.
+ * The common setup of these tests: Holdfast on the test cluster, the example in its own namespace, and members who can
+ * log in. Everything is stopped on disposal, and when a later setup step fails.
  */
 import assert from 'node:assert/strict';
 import type { Finding, SessionLoad } from '../../example/session-load.ts';
@@ -9,7 +9,7 @@ import { startHoldfast, type Holdfast } from './holdfast.ts';
 import { logInsWork, membersSql, summary } from './members.ts';
 import type { PodHistory } from './pod-history.ts';
 
-/** How long a leaving instance of login keeps its users; ms. */
+/** How long a draining login instance keeps its users, in ms. */
 export const DRAIN = 5_000;
 
 export interface Example extends AsyncDisposable {

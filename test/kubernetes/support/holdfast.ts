@@ -1,6 +1,6 @@
 /**
- * Holdfast as a user installs it, on the test cluster: by its chart, once for all files of tests. Each file works
- * in namespaces of its own, where the restricted Pod Security Standard is enforced.
+ * Installs Holdfast on the test cluster through its chart, once for all test files. Each file works in its own
+ * namespaces, which enforce the restricted Pod Security Standard.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -48,7 +48,7 @@ export type HelmVersion = 'helm3' | 'helm4';
 
 export interface HelmResult {
   readonly code: number;
-  /** Both what it says and what it complains about, in order. */
+  /** Its stdout and stderr, interleaved. */
   readonly output: string;
 }
 
@@ -115,7 +115,7 @@ async function makeNamespace(client: KubeClient, name: string): Promise<TestName
       (await client.get(RESOURCE_TYPES.Namespace, { name })) === undefined;
     await until(`namespace ${name} is gone`, namespaceGoneMs, isGone);
   };
-  // What a run before, that was killed, has left.
+  // A run that was killed may have left it behind.
   await remove();
   const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
   const object: Manifest = { apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels } };

@@ -1,4 +1,4 @@
-/** The notes service, which hands its sessions over, as an App in a namespace of its own, and what tests ask of it. */
+/** Runs the notes service, which uses session handoff, as an App in its own namespace, with helpers for tests. */
 import type { App } from '../../../src/app/model.ts';
 import { appFromData } from '../../../src/app/parse.ts';
 import { followPodLogs } from '../../../src/client/kubernetes/logs/pod-logs.ts';
@@ -14,11 +14,11 @@ import { isReady } from './community.ts';
 import type { Holdfast, TestNamespace } from './holdfast.ts';
 
 const NAME = 'notes';
-/** A service without hand-over, whose new instances warm up. */
+/** A service without handoff, whose new instances warm up. */
 const SHELF = 'shelf';
-/** Ten steps, each for long enough that a round falls into it; ms. */
+/** The warm-up has ten steps, each long enough to include a reconciliation. The value is in ms. */
 const WARMUP = 30_000;
-/** Until everything is as wanted, on a machine that is busy with something else too; ms. */
+/** How long reaching the desired state may take on a busy machine, in ms. */
 const WHOLE_WITHIN = 120_000;
 
 const WARM_WITHIN = WHOLE_WITHIN + WARMUP;
@@ -101,8 +101,7 @@ export class NotesApp implements AsyncDisposable {
   }
 
   /**
-   * A router by itself, on this node if there is one: what is before the routers notices a dead one at its own pace.
-   * @returns where it is
+   * Picks one router, on the preferred node if possible, because a load balancer detects a dead router at its own pace.
    */
   async someRouter(preferred: string): Promise<{ readonly node: string; readonly host: string }> {
     const ready = (await this.routers()).filter(isReady);
@@ -165,7 +164,7 @@ export class NotesApp implements AsyncDisposable {
     await this.#holdfast.client.remove(RESOURCE_TYPES.Pod, ref, { gracePeriodSeconds: 0 });
   }
 
-  /** Slots whose two members are on the same node, by the table in force. */
+  /** Counts the slots whose owner and backup owner are on the same node. */
   slotsOnOneNode(): Promise<number> {
     return this.slotsTogether((node) => node);
   }

@@ -1,4 +1,4 @@
-/** Every change of an application's pods and Jobs, in the order in which the API server tells of them. */
+/** Records every change of an application's pods and Jobs, in the order in which the API server reports them. */
 import { Informer } from '../../../src/kube/informer.ts';
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { conditionOf, type Job, type Pod } from '../../../src/platform/kubernetes/observe/kinds.ts';
@@ -11,20 +11,20 @@ export interface PodMoment {
   readonly name: string;
   readonly service: string;
   readonly change: PodChange;
-  /** When this process heard of it; ms since the epoch. */
+  /** When this process saw it, in ms since the epoch. */
   readonly at: number;
 }
 
 export class PodHistory implements Disposable {
-  /** Of instances of services. */
+  /** Waits until `count` instances each own a share, and every slot has a backup owner. */
   readonly moments: PodMoment[] = [];
   /** Of all else: routers, the database, Jobs. */
   readonly others: PodMoment[] = [];
   /** Fewest ready pods that stayed, of each service, since `watch`. */
   readonly fewest: Record<string, number> = {};
-  /** When each Job was Complete, as this process heard of it; ms since the epoch. */
+  /** When this process saw each Job complete, in ms since the epoch. */
   readonly completed = new Map<string, number>();
-  /** When each pod was told to leave; ms since the epoch, to the second, by the API server's clock. */
+  /** When each pod was deleted, in ms since the epoch. It is accurate to a second, by the API server's clock. */
   readonly left = new Map<string, number>();
   readonly #end = new AbortController();
   readonly #pods: Informer<Pod>;

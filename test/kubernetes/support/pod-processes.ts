@@ -1,6 +1,6 @@
 /**
- * The processes of a pod on the test cluster, as the machine itself sees them: so they can be killed from outside,
- * as its out-of-memory killer does. They are found by the pod's UID in the names of their cgroups.
+ * Finds a test cluster pod's processes on this machine, so that they can be killed from outside as the OOM killer
+ * would. They are recognised by the pod's UID in their cgroup names.
  */
 import { readdir, readFile } from 'node:fs/promises';
 import type { KubeObject } from '../../../src/kube/kube-object.ts';

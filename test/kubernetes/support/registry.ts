@@ -1,6 +1,7 @@
 /**
- * A registry that wants a login, on this machine, for the test cluster's nodes: of the distribution specification
- * (github.com/opencontainers/distribution-spec) what a pull needs. Layers that the nodes have already it need not have.
+ * An image registry with authentication, on this machine, for the test cluster's nodes. It implements the pull part of
+ * the distribution specification (github.com/opencontainers/distribution-spec), and need not have layers that the nodes
+ * already have.
  */
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';

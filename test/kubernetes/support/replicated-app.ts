@@ -23,7 +23,7 @@ const NAME = 'ledger';
 const MIGRATIONS = { 'V1__written.sql': 'CREATE TABLE written (id BIGINT PRIMARY KEY);\n' };
 /** What users do in a drill. */
 const SCENARIO = 'users: { count: 20, think: 1s }\nsteps: [{ name: look, path: /ready, status: 204 }]\n';
-/** On a machine that is busy with something else too; ms. */
+/** A timeout for a busy machine, in ms. */
 const WELL_WITHIN = 180_000;
 
 /** Of the file. */
@@ -78,7 +78,7 @@ export class ReplicatedApp implements AsyncDisposable {
     });
   }
 
-  /** Waits until each server is ready, and one of them may take over from the primary. */
+  /** Waits until every server is ready and one of them is the standby. */
   async well(count: number): Promise<Lease> {
     let lease: Lease | undefined;
     await this.until(`${count} servers are well`, async () => {
@@ -94,7 +94,7 @@ export class ReplicatedApp implements AsyncDisposable {
     return lease;
   }
 
-  /** Waits until the App tells who would take over, by its condition and by an Event, and a server may be evicted. */
+  /** Waits until the App names the standby in its condition and in an Event, and a server may be evicted. */
   async toldOf({ primary, standby }: Lease): Promise<void> {
     const { client } = this.#holdfast;
     const words = `If ${primary ?? ''} failed now, ${standby?.id ?? ''} would take over`;
@@ -144,7 +144,7 @@ export class ReplicatedApp implements AsyncDisposable {
     return found;
   }
 
-  /** What a verb says that is asked about it, as a user who has its file. */
+  /** Runs a command against it, as a user who has its file, and returns the output. */
   async verb(...args: readonly string[]): Promise<string> {
     await using folder = await AppFolder.create(`name: ${NAME}\nservices: { notes: { run: none } }\n`, {
       files: { 'capacity.yaml': SCENARIO },
@@ -155,7 +155,7 @@ export class ReplicatedApp implements AsyncDisposable {
     return stdout;
   }
 
-  /** Of the migrator, as pods have it. */
+  /** Returns the migrator's URL, as pods have it. */
   async url(): Promise<string> {
     const secret = await this.#holdfast.client.get<Secret>(
       RESOURCE_TYPES.Secret,
@@ -181,7 +181,7 @@ export class ReplicatedApp implements AsyncDisposable {
     return new Map((await Promise.all(found)).flatMap((secret) => Object.entries(secret?.data ?? {})));
   }
 
-  /** By the verb. */
+  /** Runs `holdfast database rotate`. */
   async rotate(): Promise<void> {
     const { kubeconfig } = this.#holdfast.cluster;
     const file = `name: ${NAME}\nservices: { notes: { image: 'localhost/notes:1' } }\n`;
@@ -190,7 +190,7 @@ export class ReplicatedApp implements AsyncDisposable {
     if (code !== 0) throw new Error(`${stdout}${stderr}`);
   }
 
-  /** What it gives up with says how the App is. */
+  /** Like `until`, but a timeout reports the App's state. */
   async until(what: string, isSo: () => Promise<boolean>): Promise<void> {
     try {
       await until(what, WELL_WITHIN, isSo);

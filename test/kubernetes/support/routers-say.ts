@@ -1,4 +1,4 @@
-/** After a test that has failed, what its routers have said: requests that failed are often explained there. */
+/** Prints the routers' logs after a failed test, because they often explain failed requests. */
 import type { TestContext } from 'node:test';
 import type { Community } from './community.ts';
 

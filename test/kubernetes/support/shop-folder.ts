@@ -5,10 +5,10 @@ import type { TestCluster } from './cluster.ts';
 
 const example = new URL('../../../examples/community/', import.meta.url);
 
-/** The longest that one verb may take: a release whose instances do not get ready; ms. */
+/** The longest that a command may take, which is a release whose instances never become ready, in ms. */
 const VERB_TIMEOUT_MS = 180_000;
 
-/** A folder in which verbs act on the cluster. */
+/** Returns a folder in which commands act on the cluster. */
 export async function shopFolder({ kubeconfig }: TestCluster): Promise<AppFolder> {
   const text = await readFile(new URL('holdfast.yaml', example), 'utf8');
   const yaml = text
@@ -27,7 +27,7 @@ async function migrations(): Promise<Record<string, string>> {
   return Object.fromEntries((await Promise.all(files)) as [string, string][]);
 }
 
-/** Runs a verb on the cluster, in a namespace. */
+/** Runs a command on the cluster, in a namespace. */
 export async function onCluster(
   folder: AppFolder,
   namespace: string,

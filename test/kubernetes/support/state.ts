@@ -1,4 +1,4 @@
-/** What an application comes to on the cluster, in a form that can be compared: with later, and with another namespace. */
+/** Captures an application's objects in a form that can be compared over time and between namespaces. */
 import { RESOURCE_TYPES, type KubeObject } from '../../../src/kube/kube-object.ts';
 import { Informer } from '../../../src/kube/informer.ts';
 import { OWNED_KINDS } from '../../../src/platform/kubernetes/cluster-view.ts';

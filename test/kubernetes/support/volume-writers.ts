@@ -1,6 +1,6 @@
 /**
- * How many mariadbd work in the same folder at once, on whichever nodes: the test cluster's nodes share this
- * machine's processes and files, so two servers on one volume have the same working folder, by its inode.
+ * Counts the mariadbd processes that use the same volume at once, on any node. The test cluster's nodes share this
+ * machine's processes and files, so two servers on one volume have working directories with the same inode.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,6 +1,6 @@
 /**
- * A member who pays another again and again, each payment with a key of its own: so it is known afterwards
- * which ones were acknowledged, and whether each is there exactly once.
+ * A member who pays another repeatedly, with a unique key for each payment. Afterwards it is known which payments were
+ * acknowledged, and whether each exists exactly once.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { logIn } from '../../example/session-load.ts';
@@ -12,7 +12,7 @@ const ANSWER_WITHIN_MS = 2_000;
 export class Writer {
   /** Keys of the payments that were acknowledged. */
   readonly acknowledged: string[] = [];
-  /** Longest time between two acknowledgements; ms. */
+  /** The longest time between two acknowledgements, in ms. */
   longestGap = 0;
   /** All that was not acknowledged. */
   readonly refused: string[] = [];

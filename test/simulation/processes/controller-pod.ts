@@ -1,4 +1,4 @@
-/** A pod whose process is the real controller, with its watches, its lease and its queue. It is started again when it has ended. */
+/** A simulated pod that runs the real operator, with its watches, lease and queue. It is restarted when it exits. */
 import { runOperator, type OperatorDependencies } from '../../../src/daemon/operator/run-operator.ts';
 import type { KubeClient } from '../../../src/kube/kube-client.ts';
 import type { Random } from '../../support/random.ts';
@@ -9,11 +9,11 @@ import { SimulatedProcess, type VirtualTime } from '../virtual-time.ts';
 import { NetworkLink } from './network-link.ts';
 import type { SimulatedWatches } from './simulated-watches.ts';
 
-/** Until a process that has ended is started again, at most; ms. */
+/** The longest delay before a restart, in ms. */
 const RESTART = 10_000;
-/** Until one that was told to end is killed; ms. */
+/** The termination grace period, in ms. */
 const GRACE = 30_000;
-/** The clocks of machines have begun at any time; ms. */
+/** The largest random uptime of a node, in ms. */
 const UPTIME = 1e9;
 
 export interface PodSurroundings {
@@ -21,7 +21,7 @@ export interface PodSurroundings {
   readonly random: Random;
   readonly cluster: Simulation;
   readonly watches: SimulatedWatches;
-  /** Hears each line of the log. */
+  /** Receives each log line. */
   readonly say: (identity: string, about: string, text: string) => void;
 }
 
@@ -64,7 +64,7 @@ export class ControllerPod {
     this.#around.time.freeze(this.#process, isFrozen);
   }
 
-  /** Its time of day is off by so many ms. */
+  /** Offsets its wall clock by this many ms. */
   setClock(skew: number): void {
     this.#process.skew = skew;
   }
@@ -100,7 +100,7 @@ export class ControllerPod {
       manager: 'holdfast',
     };
     return {
-      // Of the client these are all that a controller uses.
+      // The operator uses only these methods of the client.
       client: client as unknown as KubeClient,
       images: IMAGES,
       ipv6: false,

@@ -1,13 +1,13 @@
-/** Controllers that are broken in one way each. Each function breaks them for as long as its thread runs. */
+/** Controllers that are each broken in one way. A function's change lasts as long as its thread. */
 import { KeyedQueue } from '../../../src/kube/keyed-queue.ts';
 import { ObjectStore } from '../../../src/kube/object-store.ts';
 import { Term } from '../../../src/kube/term.ts';
 
 export interface Faulty {
   readonly makeFaulty: () => void;
-  /** How the checks say it. */
+  /** Matches the failure that the checks must report. */
   readonly shows: RegExp;
-  /** A story from which on it soon shows. */
+  /** A seed from which the fault shows quickly. */
   readonly seed: number;
 }
 

@@ -14,12 +14,12 @@ export const TROUBLES = ['slow', 'breaking', 'losing', 'cut'] as const;
 export type Trouble = (typeof TROUBLES)[number];
 
 export const NO_ANSWER = 'the API server has not answered';
-/** The longest that a message takes; ms. */
+/** The highest latency of a message, in ms. */
 const LATENCY = { well: 8, slow: 3_000 };
-/** Of the messages on a link that breaks or loses them. */
+/** The share of messages that a breaking or losing link affects. */
 const SHARE_HIT = 0.3;
 
-/** What the API server does with a request. It may answer later; what `outcome` throws is a refusal. */
+/** The API server's handling of a request. It may respond later, and an error thrown by `outcome` is a refusal. */
 type Service<T> = (answer: (outcome: () => T) => void) => void;
 
 export class NetworkLink {
@@ -38,7 +38,7 @@ export class NetworkLink {
     for (const send of this.#held.splice(0)) send();
   }
 
-  /** A request that its sender gives up after the usual time. It may arrive after that. */
+  /** Sends a request with the usual timeout. It may still arrive after the sender has given up. */
   async request<T>(sender: SimulatedProcess, act: () => T, signal?: AbortSignal): Promise<T> {
     const patience = new AbortController();
     const timer = setTimeout(() => patience.abort(new KubeUnreachable(NO_ANSWER)), REQUEST_TIMEOUT);

@@ -1,6 +1,7 @@
 /**
- * Whole controllers on a simulated cluster, in virtual time. Nobody starts their rounds for them: they hear of changes by their
- * watches, lead by their lease, and try again by their own timers. A seed says all that happens.
+ * Runs whole operators on a simulated cluster, in virtual time. The test triggers no reconciliation: they learn of
+ * changes through their watches, elect a leader through their lease, and retry on their own timers. The seed determines
+ * everything.
  */
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
@@ -15,24 +16,26 @@ import { ControllerPod } from './controller-pod.ts';
 import { NO_ANSWER, TROUBLES } from './network-link.ts';
 import { SimulatedWatches } from './simulated-watches.ts';
 
-/** All in ms. */
+/** All times are in ms. */
 const TICK = 1_000;
-/** Between two faults at most, by the story. */
+/** The longest pause between two faults. Each run picks one. */
 const CALM = [1_000, 4_000, 10_000];
-/** How long one lasts: around the times of the lease, and beyond that of a request. */
+/** The durations of faults, chosen around the lease's timings and beyond the request timeout. */
 const LASTS = [300, 3_000, 9_000, 12_000, 18_000, 40_000];
 const SKEWS = [-3_600_000, -20_000, 20_000, 3_600_000];
-/** After the last fault: a watch that went silent is given up, and a round that failed is tried again. */
+/** The time allowed after the last fault, in which a silent watch times out and a failed reconciliation is retried. */
 const RECOVERS = 200_000;
-/** A release on a healthy cluster. A controller that has missed a change would look again only after 300 s. */
+/**
+ * The time allowed for a release on a healthy cluster. A controller that missed a change would resync only after 300 s.
+ */
 const RELEASE_TAKES = 60_000;
 
-/** What a controller may complain of: the network, the API server's refusals, and its lease. */
+/** The errors that a controller may log: about the network, the API server's refusals, and its lease. */
 const COMPLAINT = new RegExp(`^(Cannot |${NO_ANSWER}|The watch of \\w+ was silent|it took too long)`);
 const STEP = /^[a-z-]+: /;
 
 export interface ProcessStory {
-  /** What there is at the end. */
+  /** The final state of the cluster. */
   readonly cluster: Simulation;
   readonly log: readonly string[];
   /** How often a controller began to lead. */
@@ -106,7 +109,7 @@ class Story implements ProcessStory {
     });
   }
 
-  /** The controllers have left nothing for one that knows everything. */
+  /** Checks that a controller with a perfect cache would find nothing left to do. */
   async #checkRest(): Promise<void> {
     const { api, controllers } = this.cluster;
     const before = api.history.length;
@@ -118,7 +121,7 @@ class Story implements ProcessStory {
 
   #harm(): void {
     const [random, cluster] = [this.#random, this.cluster];
-    // More often the one that matters.
+    // The leader is picked more often, because its faults matter most.
     const leader = this.#pods.filter(({ identity }) => identity === this.#holder());
     const pod = random.pick([...this.#pods, ...leader]);
     const trouble = random.pick(TROUBLES);
@@ -150,7 +153,7 @@ class Story implements ProcessStory {
   readonly #hear = (identity: string, about: string, text: string): void => {
     const line = `${identity} ${about}: ${text}`;
     this.#note(line);
-    if (about === 'controller') this.terms += Number(text === 'leads');
+    if (about === 'controller') this.terms += Number(text === 'became the leader');
     else if (STEP.test(text)) {
       if (this.#holder() !== identity) this.#time.fault ??= new Error(`a step without the lease: ${line}`);
     } else if (!COMPLAINT.test(text))

@@ -1,4 +1,4 @@
-/** A thread that tells one story of whole controllers after the other. It has the clocks of Node for itself. */
+/** A worker thread that runs one operator simulation after another. It has Node's clocks to itself. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { parentPort, workerData } from 'node:worker_threads';
@@ -8,7 +8,7 @@ import { processStory } from './process-story.ts';
 
 export interface ProcessStories {
   readonly seeds: readonly number[];
-  /** In each story. */
+  /** The number of faults in each run. */
   readonly faults: number;
   /** How the controllers are broken: a key of `FAULTY`. */
   readonly faulty?: string;
@@ -17,7 +17,7 @@ export interface ProcessStories {
 export interface ProcessesTold {
   /** How often a controller began to lead. */
   readonly terms: number;
-  /** Of each story: a digest of its log, with the times. */
+  /** A digest of each run's log, including the times. */
   readonly logs: readonly string[];
 }
 

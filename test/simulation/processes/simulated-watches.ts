@@ -1,4 +1,4 @@
-/** Watches of a simulated API server: changes in their order, a bookmark now and then, and no versions that are too old. */
+/** The watches of a simulated API server: ordered changes, periodic bookmarks, and refusal of compacted versions. */
 import { KubeApiError } from '../../../src/kube/kube-error.ts';
 import { RESOURCE_TYPES } from '../../../src/kube/kube-object.ts';
 import type { Change, SimulatedApi } from '../simulated-api.ts';
@@ -15,7 +15,7 @@ interface Watched {
   readonly labelSelector: string | undefined;
 }
 
-/** The lines of all that has happened up to a version. */
+/** The watch events up to a version. */
 interface News {
   readonly lines: readonly string[];
   readonly version: number;
@@ -24,7 +24,7 @@ interface News {
 export class SimulatedWatches {
   readonly #api: SimulatedApi;
   readonly #time: VirtualTime;
-  /** Those that wait for a change, each with its kind. */
+  /** The watches that wait for a change, each with its kind. */
   readonly #waiting = new Map<() => void, string>();
   #oldest = 0;
 
@@ -36,12 +36,12 @@ export class SimulatedWatches {
     };
   }
 
-  /** No watch can begin before now, and those that lag behind end. */
+  /** Compacts the history, so that no watch can start before now and lagging watches end. */
   compact(): void {
     this.#oldest = this.#api.history.length;
   }
 
-  /** As the client's `stream`. */
+  /** Behaves like the client's `stream`. */
   async *stream(
     path: string,
     over: { link: NetworkLink; owner: SimulatedProcess; signal: AbortSignal },

@@ -1,6 +1,6 @@
 /**
- * Whole controllers, with their watches, lease, queue and rounds, while processes, clocks and the network fail. HOLDFAST_STORIES
- * says how many stories there are, HOLDFAST_SEED with which they begin. A failure names its seed.
+ * Runs whole operators, with their watches, lease and queue, while processes, clocks and the network fail.
+ * HOLDFAST_STORIES sets the number of runs and HOLDFAST_SEED the first seed. A failure prints its seed.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
