@@ -52,7 +52,7 @@ export interface Stateful {
   readonly drain: number;
   /** How long a new instance takes until it has its full share of the slots, in ms; 0: it has it at once. */
   readonly warmup: number;
-  /** Instances speak the hand-over protocol (docs/hand-over.md): sessions move, and survive a crash. */
+  /** Instances speak the hand-over protocol (docs/session-handoff.md): sessions move, and survive a crash. */
   readonly handoff: boolean;
 }
 

@@ -1,5 +1,5 @@
 /**
- * A table written down whole, as docs/hand-over.md has it. That and reading it takes some ms, for which users may wait: what
+ * A table written down whole, as docs/session-handoff.md has it. That and reading it takes some ms, for which users may wait: what
  * changes often is told by `table-changes.ts`.
  */
 import { deflateSync, inflateSync } from 'node:zlib';

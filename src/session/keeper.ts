@@ -1,5 +1,5 @@
 /**
- * What one instance knows and decides about its slots: the whole protocol of docs/hand-over.md without network, timers
+ * What one instance knows and decides about its slots: the whole protocol of docs/session-handoff.md without network, timers
  * and clock. Every time is ms of a clock of its own that never goes back; whoever waits for something looks again
  * whenever `takeNews` says that something has changed.
  */

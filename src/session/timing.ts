@@ -1,4 +1,4 @@
-/** The protocol's times, all in ms, as docs/hand-over.md names them. Clocks need to agree in rate within 10 %, not in time. */
+/** The protocol's times, all in ms, as docs/session-handoff.md names them. Clocks need to agree in rate within 10 %, not in time. */
 
 /** An owner answers for so long after it has sent a copy that was answered. */
 export const RIGHT_MS = 1800;

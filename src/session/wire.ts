@@ -1,4 +1,4 @@
-/** Copies and imports as lines of JSON, as docs/hand-over.md writes them. */
+/** Copies and imports as lines of JSON, as docs/session-handoff.md writes them. */
 import { OperationError } from '../base/errors.ts';
 import type { CarriedSession, Copy, CopyEntry, Import } from './carried.ts';
 

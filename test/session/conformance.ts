@@ -1,5 +1,5 @@
 /**
- * Checks that an implementation of docs/hand-over.md, in any language, does what it says. The suite plays the controller
+ * Checks that an implementation of docs/session-handoff.md, in any language, does what it says. The suite plays the controller
  * and the other instance; the implementation runs a service whose users have a list of numbers under the header `x-user`:
  * `POST /append?n=1` adds one and answers the list in JSON, `GET /list` answers it.
  */

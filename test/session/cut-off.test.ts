@@ -1,6 +1,6 @@
 /**
  * A hand-over under load that is cut off at each of its steps: somebody dies or stands still in between, and the controller
- * does what docs/hand-over.md asks of it. Afterwards each slot has one owner, and every acknowledged write is there.
+ * does what docs/session-handoff.md asks of it. Afterwards each slot has one owner, and every acknowledged write is there.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Checks a running instance, in any language, against the rules of docs/hand-over.md. */
+/** Checks a running instance, in any language, against the rules of docs/session-handoff.md. */
 import { OperationError, UserError } from '../../base/errors.ts';
 import { firstRules, tableRules } from './interface-rules.ts';
 import { OtherInstance } from './other-instance.ts';

@@ -1,4 +1,4 @@
-/** The second instance of a check: takes imports and copies as docs/hand-over.md says, and answers when it is told to. */
+/** The second instance of a check: takes imports and copies as docs/session-handoff.md says, and answers when it is told to. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';

@@ -1,6 +1,6 @@
 import type { Stage } from './stage.ts';
 
-/** One thing that docs/hand-over.md asks of an instance. Rules are checked in order, on one instance. */
+/** One thing that docs/session-handoff.md asks of an instance. Rules are checked in order, on one instance. */
 export interface Rule {
   /** For programs; stays the same. */
   readonly id: string;

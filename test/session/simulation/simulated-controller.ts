@@ -1,5 +1,5 @@
 /**
- * A controller, as docs/hand-over.md wants it: it repairs what an instance's end or silence has left, moves slots about
+ * A controller, as docs/session-handoff.md wants it: it repairs what an instance's end or silence has left, moves slots about
  * at random, and tells the table. Two of them work at once; the store's compare-and-swap is all that is between them.
  */
 import type { Import } from '../../../src/session/carried.ts';

@@ -1,5 +1,5 @@
 /**
- * Processes of the service of the tests, and a controller for them that does what docs/hand-over.md asks of one and no
+ * Processes of the service of the tests, and a controller for them that does what docs/session-handoff.md asks of one and no
  * more. However a test ends, `dispose` leaves no process and no file behind.
  */
 import { spawn, type ChildProcess } from 'node:child_process';

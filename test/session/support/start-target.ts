@@ -1,4 +1,4 @@
-/** Starts an implementation of docs/hand-over.md, with nothing told to it yet. */
+/** Starts an implementation of docs/session-handoff.md, with nothing told to it yet. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

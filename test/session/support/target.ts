@@ -1,4 +1,4 @@
-/** An implementation of docs/hand-over.md that is checked, and a controller that tells it tables. */
+/** An implementation of docs/session-handoff.md that is checked, and a controller that tells it tables. */
 import { decodeToldTable } from '../../../src/protocol/table-form.ts';
 import type { Member, ToldTable } from '../../../src/protocol/told-table.ts';
 import { encoded, nextTable, NO_TABLE, type TestSeat, type TestTable } from './table.ts';
