@@ -1,32 +1,31 @@
 /**
- * What the keys of a file must agree on: routes and references name what exists, a least number is not
- * above the greatest, a database has the keys of its topology. It reads the plain data, not the parsed
- * file, so that these findings come together with those of the schema; what the schema refuses anyway
- * is passed over.
+ * Cross-field validation of `holdfast.yaml`: routes name existing services, `min` does not exceed `max`, and a database
+ * has only the keys of its topology. It reads the raw data, so that these findings are reported together with the
+ * schema's. Values that the schema rejects anyway are skipped. Pure.
  */
 import type { Finding } from './finding.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { entriesOf, isMap, keysOf, valueAt } from '../base/raw-value.ts';
 import { isFreeDatabaseName } from './database-schema.ts';
 
-/** Findings about the data of a file, in no order. */
+/** Returns the findings in no particular order. */
 export function disagreements(data: unknown): Finding[] {
   return [
-    ...aboutNames(data),
-    ...aboutRoutes(data),
-    ...aboutWorkers(data),
-    ...aboutInstances(data),
-    ...aboutLoad(data),
-    ...aboutHandOver(data),
-    ...aboutWarmUp(data),
-    ...aboutRouter(data),
-    ...aboutDatabase(data),
-    ...aboutMigrations(data),
-    ...aboutLedger(data),
+    ...checkNames(data),
+    ...checkRoutes(data),
+    ...checkWorkers(data),
+    ...checkInstances(data),
+    ...checkLoad(data),
+    ...checkHandoff(data),
+    ...checkWarmUp(data),
+    ...checkRouter(data),
+    ...checkDatabase(data),
+    ...checkMigrations(data),
+    ...checkLedger(data),
   ];
 }
 
-/** "unknown service" with the nearest one; shared with the references between services. */
+/** Returns the finding for an unknown service, with the nearest name as a suggestion. */
 export function unknownService(path: readonly string[], wrong: string, services: readonly string[]): Finding {
   const nearest = nearestName(wrong, services);
   const expected = `one of the services ${services.join(', ')}`;
@@ -36,12 +35,12 @@ export function unknownService(path: readonly string[], wrong: string, services:
 }
 
 /**
- * Objects of a cluster are called APP-SERVICE and what Kubernetes and Holdfast add to it: `-owners`, or for
- * a pod `-` and 10 characters of its set, `-` and 5 of its own. A name has at most 63 characters (RFC 1123).
+ * The limit for an application's name plus a service's. Kubernetes objects are named APP-SERVICE plus a suffix, of
+ * which a pod's is the longest (17 characters), and a name has at most 63 characters (RFC 1123).
  */
 export const LONGEST_NAMES = 45;
 
-function aboutNames(data: unknown): Finding[] {
+function checkNames(data: unknown): Finding[] {
   const app = valueAt(data, 'name');
   if (typeof app !== 'string') return [];
   return keysOf(valueAt(data, 'services'))
@@ -49,13 +48,13 @@ function aboutNames(data: unknown): Finding[] {
     .map((service) => {
       const expected = `at most ${LONGEST_NAMES} characters`;
       const message =
-        `this name and that of the application have ${app.length + service.length} characters together; ` +
-        `expected ${expected}, since objects of a cluster are called by both`;
+        `this name and the application's name have ${app.length + service.length} characters together; ` +
+        `expected ${expected}, because Kubernetes object names contain both`;
       return { path: ['services', service], part: 'key', message, expected };
     });
 }
 
-function aboutRoutes(data: unknown): Finding[] {
+function checkRoutes(data: unknown): Finding[] {
   const services = keysOf(valueAt(data, 'services'));
   const routes = valueAt(data, 'routes');
   const listening = services.filter((name) => !isWorker(data, name));
@@ -75,11 +74,16 @@ function isWorker(data: unknown, service: string): boolean {
 
 function routeToWorker(path: readonly string[], service: string): Finding {
   const expected = 'a service that listens';
-  return { path, part: 'value', message: `${service} has port: none, so no request can go there`, expected };
+  return {
+    path,
+    part: 'value',
+    message: `${service} has port: none, so it cannot receive requests`,
+    expected,
+  };
 }
 
-function aboutWorkers(data: unknown): Finding[] {
-  const why = 'nobody asks a service with port: none';
+function checkWorkers(data: unknown): Finding[] {
+  const why = 'a service with port: none receives no requests';
   return keysOf(valueAt(data, 'services'))
     .filter((name) => isWorker(data, name))
     .flatMap((name) => refused(data, ['services', name], ['health', 'stateful'], why));
@@ -93,7 +97,7 @@ function missingRoutes(services: readonly string[]): Finding {
   return { path: ['routes'], part: 'value', message, expected };
 }
 
-function aboutInstances(data: unknown): Finding[] {
+function checkInstances(data: unknown): Finding[] {
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const min = valueAt(service, 'instances', 'min') ?? 2;
     const max = valueAt(service, 'instances', 'max');
@@ -106,8 +110,9 @@ function aboutInstances(data: unknown): Finding[] {
   });
 }
 
-function aboutLoad(data: unknown): Finding[] {
-  const ofStateful = 'the instances of a stateful service keep users: let it follow sessions or requests';
+function checkLoad(data: unknown): Finding[] {
+  const ofStateful =
+    'users stick to the instances of a stateful service, so scale it by sessions or requests';
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const path = ['services', name, 'instances'];
     return [
@@ -115,38 +120,42 @@ function aboutLoad(data: unknown): Finding[] {
         ? refused(data, path, ['sessions'], 'only a stateful service has sessions')
         : refused(data, path, ['cpu', 'memory'], ofStateful)),
       ...(['cpu', 'memory'].some((key) => valueAt(service, 'instances', key) !== undefined)
-        ? refused(data, path, ['requests'], 'the number follows cpu and memory, or requests')
+        ? refused(data, path, ['requests'], 'autoscaling uses either cpu and memory, or requests')
         : []),
-      ...(valueAt(service, 'port') === 'none' ? refused(data, path, ['requests'], 'a worker gets none') : []),
+      ...(valueAt(service, 'port') === 'none'
+        ? refused(data, path, ['requests'], 'a worker receives no requests')
+        : []),
     ];
   });
 }
 
-/** With hand-over a table follows from the one before; the other kinds follow from the instances alone. */
-function aboutHandOver(data: unknown): Finding[] {
+/** Handoff derives each table from the previous one, which only `steady` can do. */
+function checkHandoff(data: unknown): Finding[] {
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const table = valueAt(service, 'stateful', 'table') ?? 'steady';
     if (valueAt(service, 'stateful', 'handoff') !== true || table === 'steady') return [];
-    const message = 'expected steady: with handoff a few slots move at a time, which no other table allows';
+    const message = 'expected steady: handoff moves a few slots at a time, which no other table allows';
     const path = ['services', name, 'stateful', 'table'];
     return [{ path, part: 'value' as const, message, expected: 'steady', nearest: 'steady' }];
   });
 }
 
-/** It is made of weights: with hand-over slots move one after the other anyway, and other tables would move more. */
-function aboutWarmUp(data: unknown): Finding[] {
+/**
+ * Warm-up changes weights in steps. Handoff already moves slots gradually, and the other tables would move too many.
+ */
+function checkWarmUp(data: unknown): Finding[] {
   return entriesOf(valueAt(data, 'services')).flatMap(([name, service]) => {
     const table = valueAt(service, 'stateful', 'table') ?? 'steady';
     const handsOver = valueAt(service, 'stateful', 'handoff') === true;
     if (!handsOver && table === 'steady') return [];
     const why = handsOver
-      ? 'with handoff sessions come slot by slot'
-      : 'only the table steady moves so few users';
+      ? 'with handoff, sessions already arrive gradually'
+      : 'warmup needs the steady table';
     return refused(data, ['services', name, 'stateful'], ['warmup'], why);
   });
 }
 
-function aboutRouter(data: unknown): Finding[] {
+function checkRouter(data: unknown): Finding[] {
   const service = valueAt(data, 'router', 'service') ?? 'ClusterIP';
   if (service !== 'ClusterIP') return [];
   const why = 'a ClusterIP has no port on the nodes';
@@ -156,40 +165,39 @@ function aboutRouter(data: unknown): Finding[] {
   ];
 }
 
-function aboutDatabase(data: unknown): Finding[] {
+function checkDatabase(data: unknown): Finding[] {
   const topology = valueAt(data, 'database', 'topology');
-  if (topology === 'external') return aboutExternal(data);
+  if (topology === 'external') return checkExternal(data);
   if (topology !== 'single' && topology !== 'replication' && topology !== 'galera') return [];
   const one = 'topology single is one server; several need topology replication or galera';
   return [
-    ...(topology === 'single' ? refused(data, ['database'], OF_SEVERAL_SERVERS, one) : []),
-    ...(topology === 'galera' ? aboutGalera(data) : []),
+    ...(topology === 'single' ? refused(data, ['database'], SEVERAL_SERVER_KEYS, one) : []),
+    ...(topology === 'galera' ? checkGalera(data) : []),
     ...refused(data, ['database'], ['url', 'replicas'], 'only topology external has it'),
-    ...aboutDefaultName(data),
+    ...checkDefaultName(data),
   ];
 }
 
-/** More than half of the servers have to be there: an even number bears no more failures than one server less. */
-function aboutGalera(data: unknown): Finding[] {
-  const why =
-    'only topology replication has it; a Galera cluster goes on while most of its servers are there';
+/** Galera needs a majority, so an even number of servers tolerates no more failures than one fewer. */
+function checkGalera(data: unknown): Finding[] {
+  const why = 'only topology replication has it; a Galera cluster takes writes while it has a majority';
   const findings = refused(data, ['database'], ['withoutReplicas'], why);
   const instances = valueAt(data, 'database', 'instances');
   if (typeof instances !== 'number' || instances % 2 === 1) return findings;
   const expected = 'an odd number of servers with topology galera: 3, 5, 7 or 9';
   const reason =
     instances === 2
-      ? 'with 2 neither could go on without the other'
-      : `${instances} bear no more failures than ${instances - 1}`;
+      ? 'with 2, neither could continue without the other'
+      : `${instances} tolerate no more failures than ${instances - 1}`;
   const message = `expected ${expected}; ${reason}`;
   return [...findings, { path: ['database', 'instances'], part: 'value', message, expected }];
 }
 
-const OF_SEVERAL_SERVERS = ['instances', 'withoutReplicas', 'failoverTimeout'];
+const SEVERAL_SERVER_KEYS = ['instances', 'withoutReplicas', 'failoverTimeout'];
 
-/** Keys of a server that Holdfast runs. */
-const OF_OWN_SERVER = [
-  ...OF_SEVERAL_SERVERS,
+/** The keys that apply only to a server that Holdfast manages. */
+const MANAGED_SERVER_KEYS = [
+  ...SEVERAL_SERVER_KEYS,
   'name',
   'memory',
   'storage',
@@ -198,9 +206,9 @@ const OF_OWN_SERVER = [
   'resources',
 ];
 
-function aboutExternal(data: unknown): Finding[] {
-  const why = 'with topology external the server is your own';
-  const findings = refused(data, ['database'], OF_OWN_SERVER, why);
+function checkExternal(data: unknown): Finding[] {
+  const why = 'Holdfast does not manage the server with topology external';
+  const findings = refused(data, ['database'], MANAGED_SERVER_KEYS, why);
   if (valueAt(data, 'database', 'url') !== undefined) return findings;
   const expected = 'the source of the URL, for example url: { from: DATABASE_URL }';
   return [
@@ -209,7 +217,7 @@ function aboutExternal(data: unknown): Finding[] {
   ];
 }
 
-/** A finding for each of `keys` that stands in the map at `path`. */
+/** Returns a finding for each of `keys` that is present in the map at `path`. */
 function refused(data: unknown, path: readonly string[], keys: readonly string[], why: string): Finding[] {
   return keys
     .filter((key) => valueAt(data, ...path, key) !== undefined)
@@ -221,48 +229,48 @@ function refused(data: unknown, path: readonly string[], keys: readonly string[]
     }));
 }
 
-/** Without `database.name` the application's name is taken, which may be one of the server's own databases. */
-function aboutDefaultName(data: unknown): Finding[] {
+/** Without `database.name` the application's name is used, which might be that of a system database. */
+function checkDefaultName(data: unknown): Finding[] {
   const name = valueAt(data, 'name');
   if (typeof name !== 'string' || valueAt(data, 'database', 'name') !== undefined) return [];
   if (isFreeDatabaseName(defaultDatabaseName(name))) return [];
-  const expected = `another name than ${defaultDatabaseName(name)}, which the server itself has`;
+  const expected = `a name other than ${defaultDatabaseName(name)}, which is a system database`;
   return [{ path: ['database', 'name'], part: 'value', message: `missing; expected ${expected}`, expected }];
 }
 
-/** The database's name when the file gives none: hyphens would need quoting in SQL. */
+/** Returns the default database name. Hyphens are replaced, because they would need quoting in SQL. */
 export function defaultDatabaseName(appName: string): string {
   return appName.replaceAll('-', '_');
 }
 
-function aboutMigrationCommand(
+function checkMigrationCommand(
   data: unknown,
   { run, service }: Readonly<Record<string, unknown>>,
 ): Finding[] {
   const services = keysOf(valueAt(data, 'services'));
   const path = ['migrations'];
   if (run === undefined)
-    return refused(data, path, ['service', 'timeout'], 'it is about the command of migrations.run');
+    return refused(data, path, ['service', 'timeout'], 'it applies only to migrations.run');
   return [
-    ...refused(data, path, ['path'], 'the command of migrations.run migrates, not files'),
+    ...refused(data, path, ['path'], 'migrations.run replaces migration files'),
     ...(typeof service !== 'string' || services.includes(service)
       ? []
       : [unknownService([...path, 'service'], service, services)]),
   ];
 }
 
-function aboutMigrations(data: unknown): Finding[] {
+function checkMigrations(data: unknown): Finding[] {
   const migrations = valueAt(data, 'migrations');
   if (!isMap(migrations)) return [];
-  if (valueAt(data, 'database') !== undefined) return aboutMigrationCommand(data, migrations);
+  if (valueAt(data, 'database') !== undefined) return checkMigrationCommand(data, migrations);
   const expected = 'a database beside it, for example database: { topology: single }';
   return [
     { path: ['migrations'], part: 'key', message: `there is no database; expected ${expected}`, expected },
   ];
 }
 
-/** A file without a ledger may use its words for something else. */
-function aboutLedger(data: unknown): Finding[] {
+/** The service name `ledger` and the variable LEDGER_URL are reserved only if the file has a ledger. */
+function checkLedger(data: unknown): Finding[] {
   if (!isMap(valueAt(data, 'ledger'))) return [];
   const expected = 'a database beside it, for example database: { topology: single }';
   const missing: Finding = {
@@ -271,10 +279,10 @@ function aboutLedger(data: unknown): Finding[] {
     message: `there is no database; expected ${expected}`,
     expected,
   };
-  const why = 'with a ledger Holdfast gives it to every service';
+  const why = 'with a ledger, Holdfast sets it for every service';
   return [
     ...(valueAt(data, 'database') === undefined ? [missing] : []),
-    ...refused(data, ['services'], ['ledger'], 'the ledger is called so; choose another name'),
+    ...refused(data, ['services'], ['ledger'], 'this name is reserved for the ledger; choose another name'),
     ...keysOf(valueAt(data, 'services')).flatMap((service) =>
       refused(data, ['services', service, 'env'], ['LEDGER_URL'], why),
     ),

@@ -1,4 +1,4 @@
-/** The variables that carry the parts of `DATABASE_URL`, and which services get them. Pure. */
+/** The variables that carry the components of `DATABASE_URL`, and which services get them. Pure. */
 import type { App, Service } from './model.ts';
 
 const PARTS = ['DATABASE_HOST', 'DATABASE_PORT', 'DATABASE_USER', 'DATABASE_PASSWORD', 'DATABASE_NAME'];
@@ -7,7 +7,7 @@ export function getsDatabaseParts({ databaseVariables }: Service): boolean {
   return databaseVariables !== 'url';
 }
 
-/** The parts that Holdfast sets although `holdfast.yaml` says nothing about them. */
+/** Returns the component variables that Holdfast sets although `holdfast.yaml` does not mention them. */
 export function implicitParts({ database }: App, { databaseVariables, env }: Service): string[] {
   if (database === undefined || databaseVariables !== undefined) return [];
   return PARTS.filter((name) => !(name in env));

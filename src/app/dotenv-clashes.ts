@@ -10,7 +10,7 @@ import type { App, Service } from './model.ts';
 /** `.env`, `.env.local` and `.env.production`, but not the templates and the files for tests. */
 const LOADED = /^\.env(?!.*\.(?:example|sample|template|dist|test|testing)\b)(?:\..+)?$/;
 
-/** One warning for each service that is affected. @param folder that of `holdfast.yaml` */
+/** Returns one warning for each affected service. `folder` is the folder of `holdfast.yaml`. */
 export async function dotenvClashes(app: App, folder: string): Promise<string[]> {
   const warnings: string[] = [];
   for (const service of app.services) {
@@ -30,7 +30,10 @@ export async function dotenvClashes(app: App, folder: string): Promise<string[]>
   return warnings;
 }
 
-/** Those in the application's folder, in folders that the command mentions, and the files that it names. */
+/**
+ * Returns the `.env` files in the application's folder and in folders that the command mentions, and the files that it
+ * names.
+ */
 async function dotenvFiles({ run = '' }: Service, folder: string): Promise<string[]> {
   const paths = run.split(/[\s=;&|'"()]+/).map((word) => resolve(folder, word));
   const inside = paths
@@ -52,7 +55,10 @@ async function dotenvFiles({ run = '' }: Service, folder: string): Promise<strin
   return [...files].filter((file) => !sourced.includes(basename(file)));
 }
 
-/** Empty for what can't be read. Password managers mount `.env` as a named pipe, which would block. */
+/**
+ * Returns an empty string for anything but a readable file. Password managers mount `.env` as a named pipe, which would
+ * block.
+ */
 async function textOf(file: string): Promise<string> {
   try {
     return (await stat(file)).isFile() ? await readFile(file, 'utf8') : '';

@@ -1,25 +1,25 @@
-/** What is wrong with a `holdfast.yaml`: every problem at once, each with its place. */
+/** The error for an invalid file, which lists every problem with its position. */
 import { UserError } from '../base/errors.ts';
 
 export interface Problem {
-  /** As it is printed, not necessarily absolute. */
+  /** The path as it is printed, which may be relative. */
   readonly file: string;
-  /** From 1. */
+  /** The line, counted from 1. */
   readonly line: number;
-  /** From 1, in UTF-16 units. */
+  /** The column, counted from 1 in UTF-16 units. */
   readonly column: number;
-  /** Keys from the top, joined by dots; empty for the whole file. */
+  /** The dotted key path, or empty for the whole file. */
   readonly path: string;
   readonly message: string;
-  /** What would be right here, in words. */
+  /** A description of what would be valid. */
   readonly expected: string;
-  /** The valid name nearest to the wrong one. */
+  /** The valid name that is closest to the wrong one. */
   readonly nearest?: string;
 }
 
-/** Thrown for a file that cannot be used. The message has a line for each problem, as editors can follow it. */
+/** An invalid file. The message has one `file:line:column` line per problem, which editors turn into links. */
 export class FileError extends UserError {
-  /** In the order of the file; at least one. */
+  /** At least one problem, in the order of the file. */
   readonly problems: readonly Problem[];
 
   constructor(problems: readonly Problem[]) {
@@ -28,13 +28,13 @@ export class FileError extends UserError {
   }
 }
 
-/** `holdfast.yaml:7:5  services.login.instances.mni: unknown key; did you mean "min"?` */
+/** Formats a problem, as in `holdfast.yaml:7:5  services.login.instances.mni: unknown key; did you mean "min"?`. */
 export function formatProblem(problem: Problem): string {
   const subject = problem.path === '' ? '' : `${problem.path}: `;
   return `${problem.file}:${problem.line}:${problem.column}  ${subject}${problem.message}`;
 }
 
-/** Keys joined by dots; a key that could be misread, or disturb a terminal, stands in quotes. */
+/** Joins keys with dots, and quotes any key that could be misread or could disturb a terminal. */
 export function formatPath(path: readonly string[]): string {
   return path.map((key) => (/^[\w/~-]+$/.test(key) ? key : JSON.stringify(key))).join('.');
 }

@@ -1,11 +1,11 @@
-/** One thing that is wrong, told by the keys that lead to it; where it stands in the text is added later. */
+/** A validation error, located by its key path. The line and column are added later. */
 export interface Finding {
-  /** Keys from the top. */
+  /** The keys from the root of the file. */
   readonly path: readonly string[];
-  /** Whether the key itself is wrong or what it holds. */
+  /** Whether the key or its value is wrong. */
   readonly part: 'key' | 'value';
   readonly message: string;
-  /** What would be right, in words. */
+  /** A description of what would be valid. */
   readonly expected: string;
   readonly nearest?: string;
 }

@@ -1,37 +1,36 @@
-/** What `init` sees in a folder, and what it takes a part of it for. */
+/** What `init` observes in a folder, and what it guesses about a service. */
 
-/** The parts of a `package.json` that tell how a program is started. */
+/** The fields of a `package.json` that show how a program is started. */
 export interface PackageFacts {
   readonly name?: string;
   readonly main?: string;
   readonly scripts: Readonly<Record<string, string>>;
-  /** Names only. */
+  /** The package names, without versions. */
   readonly dependencies: readonly string[];
 }
 
 export interface ProgramFacts {
-  /** Names of the files right in it. */
+  /** The names of the files directly in the folder. */
   readonly files: readonly string[];
   readonly package?: PackageFacts;
 }
 
-/** What `init` looks at in a folder. */
 export interface FolderFacts extends ProgramFacts {
   readonly folderName: string;
-  /** Relative to the folder, with `/`. */
+  /** Paths are relative to the folder, and separated by `/`. */
   readonly subfolders: readonly (ProgramFacts & { readonly path: string })[];
-  /** What is in those of its files that tell of a framework, by name. */
+  /** The contents of the files that can identify a framework, by file name. */
   readonly texts?: Readonly<Record<string, string>>;
-  /** Folders that hold `V1__name.sql` files; relative, with `/`. */
+  /** The relative paths of the folders that hold `V1__name.sql` files. */
   readonly migrationFolders: readonly string[];
 }
 
 export interface ServiceGuess {
   readonly name: string;
-  /** Undefined when nothing tells how it is started. */
+  /** The start command, or undefined if nothing reveals it. */
   readonly run?: string;
-  /** The path that most likely answers 2xx. */
+  /** The path that is most likely to return 2xx. */
   readonly ready?: string;
-  /** It listens to nobody. */
+  /** Set for a service that does not listen on a port. */
   readonly isWorker?: true;
 }

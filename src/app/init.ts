@@ -1,13 +1,12 @@
 /**
- * Writes the `holdfast.yaml` that a folder starts with. What is written can be used as it is, and so it
- * can with every example made real: a `#` right before a key marks an example, a `# ` before words a
- * comment. No example holds a secret.
+ * Generates the first `holdfast.yaml` for a folder. The result is valid as it is, and also with every example enabled.
+ * A `#` directly before a key marks an example, and `# ` marks a comment. No example contains a secret.
  */
 import { recognise } from './recognise.ts';
 import type { FolderFacts, ServiceGuess } from './folder-facts.ts';
 import type { AppGuess } from './recognise.ts';
 
-/** The text of a commented file for the folder with these facts; `parseApp` takes it. */
+/** Returns the text of a commented `holdfast.yaml` that `parseApp` accepts. */
 export function initFile(facts: FolderFacts): string {
   const guess = recognise(facts);
   const blocks = [
@@ -21,16 +20,16 @@ export function initFile(facts: FolderFacts): string {
   return `${blocks.join('\n\n')}\n`;
 }
 
-const HEADER = `# The application, as Holdfast runs it: \`holdfast up\` starts all of it on this machine.
-# Lines with a # right before a key are examples: take the # away to use them.
+const HEADER = `# \`holdfast up\` starts this application on this machine.
+# Lines with a # directly before a key are examples: remove the # to use them.
 `;
 
-const ROUTER = `# Where users reach it. The port 0 takes any free one.
+const ROUTER = `# The address that users connect to. Port 0 picks a free one.
 #router:
 #  host: 127.0.0.1
 #  port: 8080
 
-# How much output of each process is kept.
+# The size limit of each process's log.
 #logs: { size: 10Mi }`;
 
 function nameLine(guess: AppGuess): string {
@@ -46,19 +45,19 @@ function firstService(guess: ServiceGuess): string {
   const health =
     guess.ready === undefined
       ? `
-    # /ready answers 2xx when an instance can take users, /live while it is alive.
+    # The paths of the readiness and liveness probes, which must return 2xx.
     #health: { ready: /ready, live: /live, start: 30s }`
       : `
-    # A path that answers 2xx when an instance can take users.
+    # The path of the readiness probe, which must return 2xx.
     health: { ready: ${scalar(guess.ready)} }`;
   return `${service(guess)}${health}
     #env:
     #  LOG_LEVEL: { value: info }
-    #  # A secret is never written here: this one is made at the first start and kept ...
+    #  # Keep secrets out of this file: this one is generated at the first start ...
     #  TOKEN_KEY: { generate: 32 }
-    #  # ... and this one comes from the shell that calls \`holdfast up\`.
+    #  # ... and this one comes from the shell that runs \`holdfast up\`.
     #  MAIL_PASSWORD: { from: MAIL_PASSWORD }
-    # For a service that keeps sessions in memory: each user always meets the same instance.
+    # Sticky sessions, for a service that keeps sessions in memory.
     #stateful:
     #  key: { header: x-user }
     #  idle: 15m
@@ -68,10 +67,10 @@ function firstService(guess: ServiceGuess): string {
 
 function service(guess: ServiceGuess): string {
   if (guess.isWorker === true)
-    return `  ${scalar(guess.name)}:\n    run: ${scalar(guess.run ?? '')}\n    port: none # it listens to nobody`;
+    return `  ${scalar(guess.name)}:\n    run: ${scalar(guess.run ?? '')}\n    port: none # a worker, which does not listen`;
   const comment =
     guess.run === undefined
-      ? '# The command that starts one instance: put yours here. It listens on HOST:PORT from its environment.'
+      ? '# Put your start command here. It must listen on HOST:PORT from its environment.'
       : '# Starts one instance, which listens on HOST:PORT from its environment.';
   return `  ${scalar(guess.name)}:\n    ${comment}\n    run: ${scalar(guess.run ?? 'node main.js')}`;
 }
@@ -82,7 +81,7 @@ function routes(guess: AppGuess): string {
   const lines = [...others.map(({ name }) => `  /${name}: ${scalar(name)}`), `  /: ${scalar(front.name)}`];
   const mark = others.length === 0 ? '#' : '';
   return [
-    '# Which service gets the requests below a path; the longest path wins, and paths are passed on unchanged.',
+    '# Maps path prefixes to services. The longest match wins, and paths are not rewritten.',
     ...['routes:', ...lines].map((line) => mark + line),
   ].join('\n');
 }
@@ -98,7 +97,7 @@ ${mark}  topology: single`;
 function migrations(guess: AppGuess): string {
   if (guess.migrate !== undefined) {
     const mark = guess.hasDatabase ? '' : '#';
-    return `# The command that brings the database to what the code needs: it runs before the services start.
+    return `# The migration command, which runs before the services start.
 ${mark}migrations:
 ${mark}  run: ${scalar(guess.migrate)}`;
   }
@@ -108,7 +107,7 @@ ${mark}migrations:
 ${mark}  path: ${scalar(guess.migrations ?? './migrations')}`;
 }
 
-/** Plain where that is surely text; a JSON string is a YAML string too. */
+/** Formats a YAML string: unquoted if that is unambiguous, and otherwise as JSON, which is valid YAML. */
 function scalar(text: string): string {
   const isPlain = /^[A-Za-z./][\w ./=@-]*[\w./]$|^[A-Za-z]$/.test(text) && !WORDS_WITH_MEANING.test(text);
   return isPlain ? text : JSON.stringify(text);

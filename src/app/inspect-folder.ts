@@ -1,4 +1,4 @@
-/** Looks at a folder for `init`: the names in it and one level below, and what its `package.json` files say. */
+/** Inspects a folder for `init`: its entries, those one level below, and its `package.json` files. */
 import type { Dirent } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ import type { FolderFacts, PackageFacts, ProgramFacts } from './folder-facts.ts'
 /** Folders whose subfolders may be services. */
 const CONTAINERS: readonly string[] = ['apps', 'services'];
 
-/** Where migrations usually lie, the likeliest first. */
+/** The usual locations of migrations, the most likely first. */
 const MIGRATION_FOLDERS: readonly string[] = [
   'migrations',
   'db/migrations',
@@ -28,7 +28,7 @@ const packageSchema = z.object({
   dependencies: z.record(z.string(), z.unknown()).catch({}),
 });
 
-/** The facts of `folder`. Throws a `UserError` if a `package.json` is broken, an `OperationError` if a folder cannot be read. */
+/** @throws UserError if a `package.json` is invalid, or OperationError if a folder cannot be read */
 export async function inspectFolder(folder: string): Promise<FolderFacts> {
   const root = resolve(folder);
   const folders = await foldersIn(root, '');
@@ -50,7 +50,7 @@ export async function inspectFolder(folder: string): Promise<FolderFacts> {
   };
 }
 
-/** Longer ones are not read to the end. */
+/** Longer files are truncated. */
 const MOST_CHARACTERS = 200_000;
 
 async function textsIn(root: string): Promise<Record<string, string>> {
@@ -93,7 +93,7 @@ async function readJson(file: string): Promise<object> {
   } catch (cause) {
     throw new UserError(`${file} cannot be read as JSON. Correct it first.`, { cause });
   }
-  throw new UserError(`${file} is no JSON object. Correct it first.`);
+  throw new UserError(`${file} is not a JSON object. Correct it first.`);
 }
 
 async function migrationFoldersIn(root: string): Promise<string[]> {
@@ -106,7 +106,7 @@ async function migrationFoldersIn(root: string): Promise<string[]> {
   return found.flat();
 }
 
-/** The entries of a folder; none if there is no such folder. */
+/** Returns the entries of a folder, or none if it does not exist. */
 async function list(folder: string): Promise<Dirent[]> {
   try {
     return await readdir(folder, { withFileTypes: true });

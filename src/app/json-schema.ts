@@ -4,19 +4,19 @@ import { keysOf, valueAt } from '../base/raw-value.ts';
 import { appFileSchema } from './schema.ts';
 
 /**
- * JSON Schema draft-07 of what a user may write. It is a little more lenient than parsing: it knows no
- * bounds of durations and sizes, no reserved names, and not what keys must agree on.
+ * Returns the JSON Schema (draft-07) of the file. It is more lenient than the parser, because it lacks the bounds of
+ * durations and sizes, the reserved names and the cross-field rules.
  */
 export function appJsonSchema(): object {
   return z.toJSONSchema(appFileSchema, { target: 'draft-07', io: 'input' });
 }
 
-/** The keys that may stand in the map at `path`; none where the user chooses the names. */
+/** Returns the keys that the map at `path` allows, or none if the user chooses its keys. */
 export function knownKeys(path: readonly string[]): readonly string[] {
   return keysIn(appJsonSchema(), path);
 }
 
-/** The same of any JSON Schema. */
+/** Like `knownKeys`, for any JSON Schema. */
 export function keysIn(whole: object, path: readonly string[]): readonly string[] {
   let schema: unknown = whole;
   for (const key of path) {

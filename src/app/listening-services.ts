@@ -1,6 +1,6 @@
 import type { App, Service } from './model.ts';
 
-/** Those that requests can go to: all but workers. */
+/** Returns the services that can receive requests, which are all except workers. */
 export function listeningServices({ services }: Pick<App, 'services'>): Service[] {
   return services.filter(({ isWorker }) => isWorker !== true);
 }

@@ -8,12 +8,12 @@ import { parseApp } from './parse.ts';
 
 export const APP_FILE_NAME = 'holdfast.yaml';
 
-/** Above this it is not a file that somebody wrote; objects of a cluster are bounded likewise. */
+/** A larger file is not hand-written, and would not fit into a Kubernetes object either. */
 const MOST_BYTES = 1_000_000;
 
 /**
- * The absolute path of the nearest `holdfast.yaml` in `startFolder` or above it.
- * Throws a `UserError` if there is none.
+ * Returns the absolute path of the nearest `holdfast.yaml` in or above `startFolder`.
+ * @throws UserError if there is none
  */
 export async function findAppFile(startFolder: string): Promise<string> {
   const start = resolve(startFolder);
@@ -27,28 +27,35 @@ export async function findAppFile(startFolder: string): Promise<string> {
   );
 }
 
-/** Where an application is; both paths are absolute. */
+/** The absolute paths of an application's file and folder. */
 export interface AppLocation {
   readonly file: string;
   readonly folder: string;
 }
 
 /**
- * Finds the application at `path`, a file or a folder that has a `holdfast.yaml`; without a path the
- * nearest one from `cwd` upward. The file is not read. Throws a `UserError` if there is none.
+ * Finds an application without reading it. `path` is a file, or a folder with a `holdfast.yaml`. Without a path, the
+ * search goes upward from `cwd`.
+ * @throws UserError if there is none
  */
 export async function locateApp(path: string | undefined, cwd: string): Promise<AppLocation> {
   const file = path === undefined ? await findAppFile(cwd) : await namedFile(resolve(cwd, path));
   return { file, folder: dirname(file) };
 }
 
-/** Locates and reads an application. Throws a `UserError` if it cannot be read, a `FileError` if it cannot be used. */
+/**
+ * Locates and parses an application.
+ * @throws UserError if it cannot be read, or FileError if it is invalid
+ */
 export async function loadApp(path: string | undefined, cwd: string): Promise<AppLocation & { app: App }> {
   const { file, folder } = await locateApp(path, cwd);
   return { app: parseApp(await readText(file), shortName(file, cwd)), file, folder };
 }
 
-/** The text of a file that somebody wrote. Throws a `UserError` if it cannot be read, or has more bytes than `most`. */
+/**
+ * Reads a user's text file.
+ * @throws UserError if it cannot be read, or is larger than `most` bytes
+ */
 export async function readText(file: string, most = MOST_BYTES): Promise<string> {
   return decode(await read(file, most), file);
 }
@@ -69,9 +76,10 @@ async function isFile(path: string): Promise<boolean> {
   try {
     return (await stat(path)).isFile();
   } catch (error) {
-    // Only absence means "look further up": a folder that may not be read would hide the nearest file.
+    // Only a missing file continues the search upward. Skipping an unreadable folder could select the wrong
+    // application.
     if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return false;
-    throw new UserError(`${path} cannot be looked at (${codeOf(error)}).`, { cause: error });
+    throw new UserError(`${path} cannot be accessed (${codeOf(error)}).`, { cause: error });
   }
 }
 
@@ -89,7 +97,7 @@ function decode(content: Buffer, file: string): string {
   return text;
 }
 
-/** As it is said to somebody who stands in `cwd`. */
+/** Returns the path relative to `cwd` if the file is below it, and otherwise the absolute path. */
 export function shortName(file: string, cwd: string): string {
   const fromHere = relative(cwd, file);
   return fromHere.startsWith('..') ? file : fromHere;

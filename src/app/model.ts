@@ -1,107 +1,114 @@
 /**
- * The application as the rest of Holdfast sees it: parsed, defaults filled in, units resolved.
- * All durations are milliseconds, all sizes bytes. Nothing in here is a secret, except what the user
- * wrote as a plain `value`.
+ * The parsed application, with defaults filled in and units resolved. Durations are in ms and sizes in bytes. It
+ * contains no secrets, except any that the user wrote as a literal `value`.
  */
 
 /** Where the value of one environment variable comes from. */
 export type ValueSource =
   | { readonly kind: 'value'; readonly value: string }
-  /** Made once, kept for the life of the application; `bytes` of randomness. */
+  /** A random value of `bytes` bytes, generated once and kept for the application's lifetime. */
   | { readonly kind: 'generate'; readonly bytes: number }
-  /** A variable of the shell in which `up` was called. */
+  /** A variable of the shell that ran `up`. */
   | { readonly kind: 'from'; readonly variable: string }
-  /** A file's content, without its last line break; relative to the folder of `holdfast.yaml`. */
+  /** A file's content without its final newline. The path is relative to the folder of `holdfast.yaml`. */
   | { readonly kind: 'file'; readonly path: string }
-  /** On a machine the file `.holdfast/secrets/SECRET/KEY`. */
+  /** A key of a Kubernetes Secret, or on a machine the file `.holdfast/secrets/SECRET/KEY`. */
   | { readonly kind: 'secret'; readonly secret: string; readonly key: string }
-  /** The value that another service has under `key`. */
+  /** The value of another service's variable `key`. */
   | { readonly kind: 'service'; readonly service: string; readonly key: string };
 
 export interface Health {
-  /** HTTP path that answers 2xx when the instance can take users. */
+  /** The path of the readiness probe. */
   readonly ready: string;
-  /** HTTP path that answers 2xx while the instance is alive; none means: alive while the process runs. */
+  /** The path of the liveness probe. Without one, an instance is alive while its process runs. */
   readonly live?: string;
-  /** How long an instance may take until it is ready for the first time, in ms. */
+  /** How long an instance may take to become ready for the first time, in ms. */
   readonly start: number;
-  /** How long one answer may take, in ms; without it as long as the platform finds right. */
+  /** The timeout of one probe, in ms. The default depends on the platform. */
   readonly timeout?: number;
-  /** Request headers of the questions, by name. */
+  /** The probes' request headers. */
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** What of a request names its user. */
+/** The part of a request that identifies its user. */
 export type UserKey =
   | { readonly kind: 'header'; readonly name: string }
-  /** With `assign` the router gives a cookie to whoever has none. */
+  /** With `assign`, the router sets the cookie if it is missing. */
   | { readonly kind: 'cookie'; readonly name: string; readonly assign: boolean }
   | { readonly kind: 'query'; readonly name: string }
-  /** A segment of the path; 1 is the first. */
+  /** A path segment, counted from 1. */
   | { readonly kind: 'path'; readonly segment: number };
 
-/** How users are assigned to instances. */
+/** The algorithm that assigns slots to instances. */
 export type TableKind = 'steady' | 'maglev' | 'ring' | 'rendezvous';
 
 export interface Stateful {
   readonly key: UserKey;
   readonly table: TableKind;
-  /** How long a session lives unused, in ms. */
+  /** The lifetime of an unused session, in ms. */
   readonly idle: number;
-  /** How long a leaving instance may keep its users, in ms. */
+  /** How long a draining instance may keep its users, in ms. */
   readonly drain: number;
-  /** How long a new instance takes until it has its full share of the slots, in ms; 0: it has it at once. */
+  /** How long a new instance takes to reach its full share of slots, in ms. 0 disables warm-up. */
   readonly warmup: number;
-  /** Instances speak the hand-over protocol (docs/session-handoff.md): sessions move, and survive a crash. */
+  /** Whether instances implement the handoff protocol (docs/session-handoff.md). */
   readonly handoff: boolean;
 }
 
-/** What one instance, or a part of Holdfast, takes of a cluster's node. */
+/** The Kubernetes resources of one container. */
 export interface Resources {
-  /** Thousandths of a core; what is reserved. */
+  /** The CPU request, in millicores. */
   readonly cpu?: number;
-  /** Bytes; what is reserved and at the same time the most. */
+  /** The memory request and limit, in bytes. */
   readonly memory?: number;
 }
 
-/** How many instances there are; with any of the others the number between min and max follows the load. */
+/** The bounds of the number of instances. Any of the other fields enables autoscaling between them. */
 export interface InstanceCount {
   readonly min: number;
   readonly max: number;
-  /** Average use to aim at, in percent of `resources.cpu`, which is there then, or on a machine of a processor; stateless services only. */
+  /**
+   * The target utilisation of a stateless service, in percent of `resources.cpu` (which is then set), or on a machine
+   * of one CPU.
+   */
   readonly cpu?: number;
-  /** On a cluster: average use to aim at, in percent of `resources.memory`, which is there then; stateless services only. */
+  /**
+   * The target utilisation of a stateless service on Kubernetes, in percent of `resources.memory` (which is then set).
+   */
   readonly memory?: number;
-  /** Users with a session that one instance is to have; stateful services only. */
+  /** The target number of sessions per instance of a stateful service. */
   readonly sessions?: number;
-  /** Requests a second that one instance is to have. */
+  /** The target number of requests per second per instance. */
   readonly requests?: number;
 }
 
-/** It has a command, an image or both. */
+/** A service has a command, an image or both. */
 export interface Service {
   readonly name: string;
   /** The command that starts one instance on a machine. */
   readonly run?: string;
-  /** What one instance is started from on a cluster. */
+  /** The container image on Kubernetes. */
   readonly image?: string;
   readonly env: Readonly<Record<string, ValueSource>>;
   readonly health: Health;
   /** Present when instances keep their users' sessions in memory. */
   readonly stateful?: Stateful;
-  /** It listens to nobody: it has no address, gets no requests, and is ready while it runs. */
+  /** Set for a worker, which has no address, gets no requests, and is ready while it runs. */
   readonly isWorker?: true;
-  /** It has the migrator's account in place of one of its own. */
+  /** Set if the service uses the migrator's account instead of its own. */
   readonly changesSchema?: true;
-  /** With `url` it does not get the parts of `DATABASE_URL`. Absent means `all`, with a warning about clashes. */
+  /**
+   * With `url`, the service does not get the components of `DATABASE_URL`. Unset means `all`, plus a warning about
+   * `.env` clashes.
+   */
   readonly databaseVariables?: 'all' | 'url';
   readonly resources?: Resources;
   readonly instances: InstanceCount;
-  /** How long a stateless instance may finish the requests in flight, and any instance may take to end after SIGTERM, in ms. */
+  /** How long a stateless instance may drain, and how long any instance may take to exit after SIGTERM, in ms. */
   readonly stop: number;
 }
 
-/** Requests whose path is `path` or lies below it go to `service`. */
+/** Sends requests for `path`, and for everything below it, to `service`. */
 export interface Route {
   readonly path: string;
   readonly service: string;
@@ -109,69 +116,69 @@ export interface Route {
 
 export type Database = OwnDatabase | ExternalDatabase;
 
-/** Servers that Holdfast runs. */
+/** A database that Holdfast manages. */
 export interface OwnDatabase {
   readonly topology: 'single' | 'replication' | 'galera';
-  /** Servers; 1 with topology single. */
+  /** The number of servers, which is 1 with topology `single`. */
   readonly instances: number;
-  /** Writes that no replica can acknowledge are made all the same; otherwise they wait. */
+  /** Set if the primary commits when no replica can acknowledge. Otherwise writes wait. */
   readonly writesAlone?: true;
-  /** How long the primary may be unresponsive before a failover, if the file says it; ms. */
+  /** How long the primary may be unresponsive before a failover, in ms, if the file sets it. */
   readonly failoverTimeout?: number;
-  /** Schema name inside the server. */
+  /** The schema's name on the server. */
   readonly name: string;
-  /** InnoDB buffer pool in bytes. */
+  /** The size of the InnoDB buffer pool, in bytes. */
   readonly memory: number;
-  /** Size of the volume in bytes; on a cluster. */
+  /** The size of the Kubernetes volume, in bytes. */
   readonly storage: number;
-  /** The cluster's own default without one. */
+  /** Unset means the cluster's default class. */
   readonly storageClass?: string;
-  /** A Secret of the user with the passwords, a key for each account; generated without one. */
+  /** The user's Secret with one password per account. Without one, the passwords are generated. */
   readonly existingSecret?: string;
   readonly resources?: Resources;
 }
 
-/** A server of the user's own. */
+/** A server that the user manages. */
 export interface ExternalDatabase {
   readonly topology: 'external';
   readonly url: ValueSource;
-  /** Its replicas, which a backfill must not leave behind: URLs between spaces. */
+  /** The space-separated URLs of the replicas that a backfill waits for. */
   readonly replicas?: ValueSource;
 }
 
 export interface Ingress {
   readonly host: string;
-  /** Ingress class; the cluster's own default without one. */
+  /** Unset means the cluster's default ingress class. */
   readonly class?: string;
   /** The Secret with the certificate. */
   readonly tls?: string;
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** HTTPS at the router. */
+/** TLS termination at the router. */
 export interface RouterTls {
   /** The secret with `tls.crt` and `tls.key`. */
   readonly secret: string;
-  /** Where it listens on a machine, as the router's own port. */
+  /** The HTTPS port on a machine. 0 has the same meaning as for the router's HTTP port. */
   readonly port: number;
   readonly nodePort?: number;
-  /** Whether users who come by HTTP are sent here. */
+  /** Whether HTTP requests are redirected to HTTPS. */
   readonly redirect: boolean;
 }
 
 export interface Router {
-  /** Where it listens on a machine. Port 0 means: any free one, kept from then on. */
+  /** The listen address on a machine. Port 0 picks a free port, which is then kept. */
   readonly host: string;
   readonly port: number;
-  /** How many there are on a cluster, and how users reach them. */
+  /** The number of router pods on Kubernetes. */
   readonly instances: number;
   readonly service: 'ClusterIP' | 'NodePort' | 'LoadBalancer';
   readonly nodePort?: number;
-  /** Of their Service. */
+  /** The annotations of the routers' Service. */
   readonly annotations?: Readonly<Record<string, string>>;
   readonly externalTrafficPolicy?: 'Cluster' | 'Local';
   readonly ipFamilyPolicy?: 'SingleStack' | 'PreferDualStack' | 'RequireDualStack';
-  /** Addresses and networks of those who are believed who the user is; without it everybody is. */
+  /** The addresses and networks whose `X-Forwarded-*` headers are trusted. Unset trusts every caller. */
   readonly trustedProxies?: readonly string[];
   readonly tls?: RouterTls;
   readonly ingress?: Ingress;
@@ -179,24 +186,24 @@ export interface Router {
 }
 
 export interface Migrations {
-  /** Folder with the migration files, relative to the folder of `holdfast.yaml`. */
+  /** The folder of migration files, relative to the folder of `holdfast.yaml`. */
   readonly path: string;
-  /** The command that migrates in place of files, with the environment of `service` or else the first one. */
+  /** A migration command to run instead of files, with the environment of `service` or else of the first service. */
   readonly run?: string;
   readonly service?: string;
   /** How long the command may run, in ms. */
   readonly timeout?: number;
-  /** On a cluster at most one of these has the files; with neither they are brought when it is deployed. */
+  /** On Kubernetes, at most one of `image` and `configMap` has the files. With neither, `deploy` uploads them. */
   readonly image?: string;
   readonly configMap?: string;
 }
 
-/** Logs of transactions, each in one order. */
+/** The optional ledger of ordered transaction logs. */
 export interface Ledger {
   readonly store: 'database';
 }
 
-/** A request that shows that the application works, and its right answer. */
+/** A smoke test request, with its expected status. */
 export interface SmokeRequest {
   readonly method: string;
   readonly path: string;
@@ -208,20 +215,20 @@ export interface SmokeRequest {
 export interface App {
   readonly name: string;
   readonly services: readonly Service[];
-  /** Longest path first. */
+  /** The routes, longest path first. */
   readonly routes: readonly Route[];
   readonly router: Router;
   readonly database?: Database;
   readonly migrations?: Migrations;
-  /** Names of Secrets with the logins of registries; on a cluster. */
+  /** The names of the Secrets with registry credentials. */
   readonly imagePullSecrets: readonly string[];
   readonly ledger?: Ledger;
-  /** Nobody needs this installation but those who test it. */
+  /** Whether load tests and drills may run without `--yes`. */
   readonly testing: boolean;
-  /** On a cluster everything is left as it is. */
+  /** Whether the Kubernetes controller leaves the App alone. */
   readonly paused: boolean;
-  /** In the order in which they are sent. */
+  /** The requests, in the order in which they are sent. */
   readonly smoke: readonly SmokeRequest[];
-  /** Bound of the kept output of each process, in bytes. */
+  /** The size limit of each process's log, in bytes. */
   readonly logs: { readonly size: number };
 }

@@ -1,15 +1,18 @@
-/** The text of a YAML file becomes what it means, or all that is wrong with it, each with its place. Pure. */
+/** Parses and validates a YAML file, and reports every problem with its position. Pure. */
 import { FileError, formatPath, type Problem } from './file-error.ts';
 import type { Finding } from './finding.ts';
 import { readYaml, type YamlText } from './yaml-text.ts';
 
-/** What plain data means; a value is there only when nothing is wrong. */
+/** The result of validating raw data. `value` is present only if there are no findings. */
 export interface Judged<Value> {
   readonly value?: Value;
   readonly findings: readonly Finding[];
 }
 
-/** `fileName` is used in messages only. Throws a `FileError` with every problem, in the order of the file. */
+/**
+ * `fileName` is used only in messages.
+ * @throws FileError with every problem, in the order of the file
+ */
 export function parseFile<Value>(
   text: string,
   fileName: string,
@@ -30,7 +33,10 @@ function locate(finding: Finding, yaml: YamlText, file: string): Problem {
   return { file, ...yaml.place(path, part), path: formatPath(path), ...said };
 }
 
-/** Sorted by place. Of several rules about one place the last speaks: what keys must agree on is more specific. */
+/**
+ * Sorts problems by position. Of several at one position the last is kept, because cross-field findings are more
+ * specific.
+ */
 function inOrder(problems: readonly Problem[]): Problem[] {
   const places = problems.map(
     (problem) => [`${problem.line}:${problem.column} ${problem.path}`, problem] as const,

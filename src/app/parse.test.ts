@@ -213,7 +213,7 @@ test('the names of a service and its application fit into the names of a cluster
   assert.deepEqual(problemsOf(named(5, 40)), []);
   assertProblem(
     named(6, 40),
-    `2:13  services.${'s'.repeat(40)}: this name and that of the application have 46 characters together`,
+    `2:13  services.${'s'.repeat(40)}: this name and the application's name have 46 characters together`,
   );
 });
 
@@ -311,7 +311,7 @@ test('a problem is also data', () => {
 test('a missing key is placed at its parent', () => {
   assertProblem(
     'name: shop\nservices:\n  web: {}',
-    '3:8  services.web: expected run, how a machine starts it, or image, what a cluster starts it from; found an',
+    '3:8  services.web: expected run (the command on a machine) or image (for Kubernetes); found an',
   );
   assertProblem('\nservices: { web: { run: x } }', '2:1  name: missing');
   assertProblem(
@@ -434,11 +434,11 @@ test('each key is judged by itself', () => {
     [withService('instances: { cpu: 70 }'), '5:23  services.web.instances.cpu: expected a percentage'],
     [
       withService('stateful: { key: { header: x }, table: ring, handoff: true }'),
-      '5:44  services.web.stateful.table: expected steady: with handoff',
+      '5:44  services.web.stateful.table: expected steady: handoff moves',
     ],
     [
       withService('stateful: { key: { header: x }, warmup: 1m, table: ring }'),
-      '5:37  services.web.stateful.warmup: remove it: only the table steady',
+      '5:37  services.web.stateful.warmup: remove it: warmup needs the steady table',
     ],
     [
       withService('stateful: { key: { header: x }, warmup: 1m, handoff: true }'),
@@ -501,7 +501,7 @@ test('references lead to a variable and never in a circle', () => {
   );
   assertProblem(
     withService('env: { A: { service: web } }'),
-    '5:15  services.web.env.A: the references go round in a circle: web.A -> web.A',
+    '5:15  services.web.env.A: the references form a cycle: web.A -> web.A',
   );
   assertProblem(
     withService(
@@ -510,7 +510,7 @@ test('references lead to a variable and never in a circle', () => {
       '  B: { service: web, key: C }',
       '  C: { service: web, key: B }',
     ),
-    '7:10  services.web.env.B: the references go round in a circle: web.B -> web.C -> web.B',
+    '7:10  services.web.env.B: the references form a cycle: web.B -> web.C -> web.B',
   );
   assertProblem(
     'name: a\nservices: { constructor: { run: x, env: { A: { service: constructor, key: toString } } } }',
@@ -537,7 +537,10 @@ test('what a service cannot follow is refused with the reason', () => {
   const stateful = 'stateful: { key: { header: x-user } }';
   refused('instances: { sessions: 9 }', /instances\.sessions: remove it: only a stateful service/);
   refused(`${stateful}\ninstances: { cpu: 70% }`, /instances\.cpu: remove it: .*sessions or requests/);
-  refused('port: none\ninstances: { requests: 9 }', /instances\.requests: remove it: a worker gets none/);
+  refused(
+    'port: none\ninstances: { requests: 9 }',
+    /instances\.requests: remove it: a worker receives no requests/,
+  );
   refused('instances: { requests: 0 }', /a whole number from 1/);
   const { services } = parseApp(withService(stateful, 'instances: { sessions: 9 }'), 'holdfast.yaml');
   assert.deepEqual(services[0]?.instances, { min: 2, max: 10, sessions: 9 });
@@ -610,7 +613,7 @@ test('text that is no plain YAML is refused with its place', () => {
     ['just words', '1:1  expected a map with name, services and more; found "just words"'],
     ['name: a\nservices:\n\tweb: {}', '3:1  a tab in the indentation; use spaces'],
     ['name: a\n---\nname: b', '2:1  a second YAML document begins here'],
-    [withTop('name: again'), '5:1  this key stands here twice'],
+    [withTop('name: again'), '5:1  this key appears twice'],
     [withService('env: &common { A: { value: x } }'), '5:18  anchors (&) cannot be used'],
     ['name: *x', '1:7  aliases (*) cannot be used'],
     ['name: !x y', '1:7  YAML tags (!) cannot be used'],

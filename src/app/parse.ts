@@ -1,7 +1,4 @@
-/**
- * The text of a `holdfast.yaml` becomes an application, or all that is wrong with it. Pure: no file is
- * read, not even those that the text names.
- */
+/** Parses `holdfast.yaml` into an `App`. Pure: it reads no files, not even those that the text names. */
 import { disagreements } from './agreement.ts';
 import { UserError } from '../base/errors.ts';
 import { formatPath } from './file-error.ts';
@@ -13,16 +10,16 @@ import { appFileSchema } from './schema.ts';
 import { toApp } from './to-app.ts';
 
 /**
- * The application that `text` describes. `fileName` is used in messages only.
- * Throws a `FileError` with every problem, in the order of the file.
+ * `fileName` is used only in messages.
+ * @throws FileError with every problem, in the order of the file
  */
 export function parseApp(text: string, fileName: string): App {
   return parseFile(text, fileName, judge);
 }
 
 /**
- * The application that plain data describes which is no text of a file, such as the spec of an App.
- * Throws a `UserError` with a line for each problem: `services.web.stop: expected ...`.
+ * Validates raw data that does not come from a file, such as the spec of an App resource.
+ * @throws UserError with one line per problem, such as `services.web.stop: expected ...`
  */
 export function appFromData(data: unknown): App {
   const { value, findings } = judge(data);

@@ -1,14 +1,14 @@
-/** Guesses from files that frameworks and other platforms leave in a folder how its application is started. Pure. */
+/** Guesses how an application is started from the files of well-known frameworks and platforms. Pure. */
 import type { FolderFacts, ServiceGuess } from './folder-facts.ts';
 
 export interface FrameworkGuess {
-  /** The one that users reach comes first. */
+  /** The user-facing service comes first. */
   readonly services: readonly [ServiceGuess, ...ServiceGuess[]];
-  /** The command that brings the database to what the code needs. */
+  /** The framework's migration command. */
   readonly migrate?: string;
 }
 
-/** Files whose text is looked at. None of them holds secrets. */
+/** The files whose contents are inspected. None of them holds secrets. */
 export const TOLD_IN: readonly string[] = [
   'Procfile',
   'requirements.txt',
@@ -23,12 +23,12 @@ export const TOLD_IN: readonly string[] = [
 const CLIENTS =
   /mysqlclient|pymysql|asyncmy|aiomysql|mysql-connector|mariadb|\bmysql2\b|trilogy|DB_CONNECTION=mysql/i;
 
-/** Whether one of the files names a client of MariaDB. */
+/** Whether one of the files mentions a MariaDB client library. */
 export function namesMariadb({ texts = {} }: FolderFacts): boolean {
   return Object.values(texts).some((text) => CLIENTS.test(text));
 }
 
-/** @param name of a service that is alone. Undefined when there is nothing of a framework. */
+/** Returns undefined if no framework is recognised. `name` is used for the service if there is only one. */
 export function recogniseFramework(facts: FolderFacts, name: string): FrameworkGuess | undefined {
   const known = [django, rails, laravel, spring]
     .map((look) => look(facts))
@@ -68,7 +68,7 @@ function laravel({ files }: FolderFacts): Framework | undefined {
   return { web: { run, ready: '/up' }, migrate: 'DB_URL=$DATABASE_URL php artisan migrate --force' };
 }
 
-/** Spring Boot has a URL of its own kind, and user and password beside it. */
+/** Spring Boot needs a JDBC URL, with the user and password in separate variables. */
 function spring({ texts = {} }: FolderFacts): Framework | undefined {
   const project = texts['pom.xml'];
   if (project === undefined || !project.includes('spring-boot')) return undefined;
@@ -80,7 +80,7 @@ function spring({ texts = {} }: FolderFacts): Framework | undefined {
   return { web: { run, ready: project.includes('actuator') ? '/actuator/health' : '/' } };
 }
 
-/** A process a line; `release` runs before each release, and only `web` listens. */
+/** A Procfile has one process per line. `release` runs before each release, and only `web` listens. */
 function fromProcfile({ texts = {} }: FolderFacts, known: Framework | undefined): FrameworkGuess | undefined {
   const lines = [
     ...(texts['Procfile'] ?? '').matchAll(/^([a-z][a-z0-9-]{0,20}[a-z0-9]):[ \t]*([^\s\0][^\0\r\n]*?)\s*$/gm),
@@ -99,7 +99,7 @@ function fromProcfile({ texts = {} }: FolderFacts, known: Framework | undefined)
   };
 }
 
-/** Processes of other kinds, and names that parts of an application have. */
+/** The Procfile entries that are not workers, and the names that Holdfast reserves. */
 const NO_WORKERS: ReadonlySet<string> = new Set([
   'web',
   'release',

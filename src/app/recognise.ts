@@ -1,6 +1,6 @@
 /**
- * Guesses from what lies in a folder how its application is put together, as a start for its
- * `holdfast.yaml`. Pure. Every name it gives fits the schema, whatever folders and packages are called.
+ * Guesses an application's structure from its folder, for `init`. Every name that it produces is valid in the schema,
+ * whatever the folders and packages are called. Pure.
  */
 import { defaultDatabaseName } from './agreement.ts';
 import { isFreeDatabaseName } from './database-schema.ts';
@@ -11,12 +11,12 @@ import { PART_NAMES } from './service-schema.ts';
 
 export interface AppGuess {
   readonly name: string;
-  /** At least one; the one that gets `/` comes first. */
+  /** The service that gets `/` comes first. */
   readonly services: readonly [ServiceGuess, ...ServiceGuess[]];
   readonly hasDatabase: boolean;
-  /** Folder of the migration files. */
+  /** The folder of migration files. */
   readonly migrations?: string;
-  /** The command that migrates in place of files. */
+  /** A migration command to run instead of files. */
   readonly migrate?: string;
 }
 
@@ -24,7 +24,7 @@ const ENTRY_FILES = ['main', 'index', 'server', 'app'].flatMap((stem) =>
   ['ts', 'js', 'mts', 'mjs'].map((ending) => `${stem}.${ending}`),
 );
 
-/** Folders that hold no service of their own in a usual project. */
+/** Folders that do not usually contain a separate service. */
 const NOT_SERVICES: ReadonlySet<string> = new Set(
   'src lib dist build out bench test tests __tests__ e2e docs scripts tools bin public static assets config coverage migrations shared common types node_modules vendor examples'.split(
     ' ',
@@ -34,7 +34,7 @@ const NOT_SERVICES: ReadonlySet<string> = new Set(
 const FRONT_NAMES: readonly string[] = ['web', 'www', 'frontend', 'site', 'ui', 'app', 'main', 'gateway'];
 const MARIADB_CLIENTS: readonly string[] = ['mysql2', 'mysql', 'mariadb', '@prisma/adapter-mariadb'];
 const PRISMA: readonly string[] = ['prisma', '@prisma/client'];
-/** Clients of other databases: beside one of these, Prisma says nothing about MariaDB. */
+/** Clients of other databases. With one of these, a Prisma dependency does not imply MariaDB. */
 const OTHER_CLIENTS: readonly string[] = [
   'pg',
   '@prisma/adapter-pg',
@@ -44,7 +44,7 @@ const OTHER_CLIENTS: readonly string[] = [
   'mongoose',
 ];
 
-/** The most likely application in a folder. */
+/** Returns the most likely application in a folder. */
 export function recognise(facts: FolderFacts): AppGuess {
   const [migrations] = facts.migrationFolders.filter(isPlainPath);
   const hasDatabase = migrations !== undefined || usesMariadb(facts) || namesMariadb(facts);
@@ -60,7 +60,7 @@ export function recognise(facts: FolderFacts): AppGuess {
   };
 }
 
-/** Of the only service. */
+/** Returns the name for an application's only service. */
 function nameAlone(appName: string): string {
   return PART_NAMES.includes(appName) ? 'app' : appName;
 }
@@ -73,17 +73,17 @@ function prismaCommand({ subfolders, package: own }: FolderFacts): string | unde
   return hasSchema && isUsed ? 'npx prisma migrate deploy' : undefined;
 }
 
-/** A name that its database can have too, now or later. */
+/** Returns a name that is also valid for a database, in case one is added later. */
 function appName(facts: FolderFacts): string {
   const packageName = facts.package?.name?.replace(/^@[^/]*\//, '') ?? '';
   const name = toLabel(packageName) ?? toLabel(facts.folderName) ?? 'app';
   return isFreeDatabaseName(defaultDatabaseName(name)) ? name : `app-${name}`;
 }
 
-/** Half of what the name of the application and that of a service may have together. */
+/** Half of the limit for an application's name plus a service's. */
 const LONGEST_NAME = 22;
 
-/** A valid name as near as possible; undefined if no letter is left. */
+/** Converts text to the closest valid name, or to undefined if it has no letter. */
 function toLabel(text: string): string | undefined {
   const label = text
     .normalize('NFKD')
@@ -107,7 +107,7 @@ function servicesOf(facts: FolderFacts, appName: string): [ServiceGuess, ...Serv
   return [own === undefined ? { name } : { name, run: own }];
 }
 
-/** In a program that starts by itself, folders with just an index file are its modules. */
+/** If the root has its own start command, a subfolder without a `package.json` is a module, not a service. */
 function subfolderService(
   folder: ProgramFacts & { readonly path: string },
   rootStarts: boolean,
@@ -121,7 +121,7 @@ function subfolderService(
   return run === undefined ? [] : [{ name, run }];
 }
 
-/** How the program in `path` (empty: the folder itself) is started from the folder of the file. */
+/** Returns the command that starts the program in `path` (empty for the root), to be run from the root. */
 function commandIn(path: string, program: ProgramFacts): string | undefined {
   const start = program.package?.scripts['start'];
   if (start !== undefined) return path === '' ? rootStart(start, program) : `npm --prefix ${path} start`;
@@ -131,13 +131,13 @@ function commandIn(path: string, program: ProgramFacts): string | undefined {
   return `node ${path === '' ? entry : `${path}/${entry}`}`;
 }
 
-/** A plain `node` command is run without npm in between, which would have to pass signals on. */
+/** A plain `node` command is run directly, so that signals do not have to pass through npm. */
 function rootStart(start: string, program: ProgramFacts): string {
   const isPlainNode = /^node [\w ./=:@-]+$/.test(start) && program.package?.scripts['prestart'] === undefined;
   return isPlainNode ? start : 'npm start';
 }
 
-/** Needs no quotes in a command. */
+/** Whether the path needs no shell quoting. */
 function isPlainPath(path: string): boolean {
   return /^[\w./@-]+$/.test(path) && !path.startsWith('-');
 }

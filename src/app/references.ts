@@ -1,8 +1,7 @@
 /**
- * A generated value belongs to the service in whose `env` it stands: shared by a variable's name, it would be shared by accident.
- * The references between the variables of services, `{ service: login, key: TOKEN_KEY }`: each leads to
- * a variable that exists, and following them always comes to an end. A variable has at most one
- * reference, so a cycle is found by walking on until a variable repeats.
+ * Validates references between services' variables, such as `{ service: login, key: TOKEN_KEY }`. Each must name an
+ * existing variable, and they must not form a cycle. Sharing is explicit, because values matched by variable name would
+ * be shared by accident. Pure.
  */
 import { unknownService } from './agreement.ts';
 import type { Finding } from './finding.ts';
@@ -14,7 +13,7 @@ interface Variable {
   readonly name: string;
 }
 
-/** Findings about references in the plain data of a file, in the order of its services. */
+/** Returns the findings about references in a file's raw data, in the order of its services. */
 export function badReferences(data: unknown): Finding[] {
   const variables = entriesOf(valueAt(data, 'services')).flatMap(([service, content]) =>
     keysOf(valueAt(content, 'env')).map((name) => ({ service, name })),
@@ -22,7 +21,7 @@ export function badReferences(data: unknown): Finding[] {
   return variables.flatMap((variable) => deadEnd(data, variable)).concat(cycles(data, variables));
 }
 
-/** The variable that `variable` refers to; undefined if it has a source of its own. */
+/** Returns the variable that `variable` refers to, or undefined if it has its own source. */
 function target(data: unknown, variable: Variable): Variable | undefined {
   const service = valueAt(data, ...pathOf(variable), 'service');
   const key = valueAt(data, ...pathOf(variable), 'key') ?? variable.name;
@@ -61,14 +60,17 @@ function cycles(data: unknown, variables: readonly Variable[]): Finding[] {
     const repeated = walk.at(-1);
     if (repeated === undefined) return [];
     const round = walk.slice(walk.findIndex((step) => format(step) === format(repeated)));
-    const message = `the references go round in a circle: ${round.map(format).join(' -> ')}`;
+    const message = `the references form a cycle: ${round.map(format).join(' -> ')}`;
     return [
-      { path: pathOf(repeated), part: 'value', message, expected: 'one variable of them with a value' },
+      { path: pathOf(repeated), part: 'value', message, expected: 'a value for one of these variables' },
     ];
   });
 }
 
-/** The variables from `start` to the first that repeats; empty if the walk ends or meets an earlier one. */
+/**
+ * Follows references from `start` until a variable repeats. Returns nothing if the chain ends, or joins one that was
+ * already walked.
+ */
 function walkFrom(data: unknown, start: Variable, seen: Set<string>): Variable[] {
   const walk: Variable[] = [];
   const own = new Set<string>();

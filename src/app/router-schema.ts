@@ -1,11 +1,11 @@
-/** The schema of the routes and of the router. */
+/** The schemas of `routes` and `router`. */
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { resources } from './resources-schema.ts';
 import { group, mapOf, objectName, text, wholeNumber } from './schema-terms.ts';
 
 export const routePath = text('a path such as / or /login: letters, digits, ., _, ~, - and no / at the end', {
-  // Each segment has a letter, a digit or _, so that none is a dot segment.
+  // Each segment needs a letter, a digit or _, which rules out `.` and `..`.
   pattern: /^\/$|^(\/[.~-]*[A-Za-z0-9_][A-Za-z0-9._~-]*)+$/,
   longest: 200,
 });
@@ -21,7 +21,7 @@ const annotations = mapOf(
   { error: 'a map from keys to texts' },
 );
 
-/** An address with the length of its network's prefix, or alone. */
+/** Whether the text is an IP address, with an optional valid prefix length. */
 function isNetwork(text: string): boolean {
   const [address = '', length = '0'] = text.split('/');
   const version = isIP(address);
@@ -34,69 +34,63 @@ const ingress = group('host, class, tls', {
   host: text('the name of a host such as shop.example', {
     pattern: /^(\*\.)?[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/,
     longest: 253,
-  }).describe('The name under which users reach it.'),
+  }).describe('The public host name.'),
   class: objectName('the name of an ingress class')
     .optional()
-    .describe("The ingress class; without it the cluster's default."),
+    .describe("The ingress class, by default the cluster's."),
   tls: objectName('the name of a secret').optional().describe('The Secret with the certificate for `host`.'),
-  annotations: annotations.optional().describe('Annotations of the Ingress, for its controller.'),
+  annotations: annotations.optional().describe('The annotations of the Ingress.'),
 });
 
 const tls = group('secret and more', {
   secret: objectName('the name of a secret').describe(
-    'The secret with `tls.crt` and `tls.key`; on a machine files in `.holdfast/secrets/NAME`.',
+    'The Secret with `tls.crt` and `tls.key`, or on a machine the folder `.holdfast/secrets/NAME`.',
   ),
   port: wholeNumber(0, 65_535)
     .default(8443)
-    .describe('The port for HTTPS on a machine; 0 for any free one. A cluster has 443.'),
-  nodePort: wholeNumber(1, 65_535)
-    .optional()
-    .describe('The port for HTTPS on each node of the cluster, for NodePort and LoadBalancer.'),
+    .describe('The HTTPS port on a machine, or 0 for a free one (Kubernetes uses 443).'),
+  nodePort: wholeNumber(1, 65_535).optional().describe('The HTTPS node port, for NodePort and LoadBalancer.'),
   redirect: z
     .boolean({ error: 'true or false' })
     .default(true)
-    .describe('Whether users who come by HTTP are sent to HTTPS.'),
+    .describe('Whether HTTP requests are redirected to HTTPS.'),
 });
 
 export const router = group('host, port and more', {
   host: text('an address or a host name', { pattern: /^[A-Za-z0-9.:-]+$/, longest: 253 })
     .default('127.0.0.1')
-    .describe('The address that the router listens on, on a machine; 0.0.0.0 for all.'),
-  port: wholeNumber(0, 65_535)
-    .default(8080)
-    .describe('The port that the router listens on, on a machine; 0 for any free one.'),
-  instances: wholeNumber(1, 20).default(2).describe('How many routers there are on a cluster.'),
+    .describe('The listen address on a machine, or 0.0.0.0 for all.'),
+  port: wholeNumber(0, 65_535).default(8080).describe('The HTTP port on a machine, or 0 for a free one.'),
+  instances: wholeNumber(1, 20).default(2).describe('The number of router pods on Kubernetes.'),
   service: z
     .enum(['ClusterIP', 'NodePort', 'LoadBalancer'], { error: 'ClusterIP, NodePort or LoadBalancer' })
     .default('ClusterIP')
-    .describe('How the routers are reached on a cluster: the type of their Service.'),
-  nodePort: wholeNumber(1, 65_535)
-    .optional()
-    .describe('The port on each node of the cluster, for NodePort and LoadBalancer.'),
+    .describe("The type of the routers' Kubernetes Service."),
+  nodePort: wholeNumber(1, 65_535).optional().describe('The HTTP node port, for NodePort and LoadBalancer.'),
   annotations: annotations
     .optional()
-    .describe("Annotations of the routers' Service on a cluster, for the cloud's load balancer."),
+    .describe("The annotations of the routers' Service, such as those for a cloud load balancer."),
   externalTrafficPolicy: z
     .enum(['Cluster', 'Local'], { error: 'Cluster or Local' })
     .optional()
-    .describe('For NodePort and LoadBalancer: with Local the routers see the addresses of users.'),
+    .describe('The policy for NodePort and LoadBalancer, where Local preserves client addresses.'),
   ipFamilyPolicy: z
     .enum(['SingleStack', 'PreferDualStack', 'RequireDualStack'], {
       error: 'SingleStack, PreferDualStack or RequireDualStack',
     })
     .optional()
-    .describe("Whether the routers' Service has IPv4 and IPv6 addresses, on a cluster with both."),
+    .describe("The IP family policy of the routers' Service on a dual-stack cluster."),
   trustedProxies: z
     .array(
       text(NETWORK, { pattern: /^[0-9A-Fa-f.:]+(\/[0-9]{1,3})?$/, longest: 50 })
         .refine(isNetwork, { error: NETWORK })
-        .describe('An address, or a network with the length of its prefix.'),
+        .describe('An IP address or a CIDR network.'),
       { error: 'a list such as [10.0.0.0/8]' },
     )
     .max(50, { error: 'at most 50 networks' })
     .optional()
-    .describe('The proxies before the router that are believed who the user is, and nobody else.'),
-  tls: tls.optional().describe('Lets the routers take HTTPS.'),
-  ingress: ingress.optional().describe('An Ingress in front of the routers on a cluster.'),
-  resources: resources.optional().describe('What one router takes of a node of the cluster.'),
+    .describe('The only proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.'),
+  tls: tls.optional().describe('Enables HTTPS on the routers.'),
+  ingress: ingress.optional().describe('A Kubernetes Ingress in front of the routers.'),
+  resources: resources.optional().describe('The Kubernetes resources of each router.'),
 });

@@ -1,30 +1,26 @@
 /**
- * Turns what Zod found into findings in the words of the product. Each `error` in the schema says what
- * was expected; what was found comes from the data. What merely follows from another finding is left
- * out: a missing `run` when `rnu` is there, a missing source when its name is misspelt.
+ * Converts Zod issues into findings. The schema's `error` texts say what was expected, and the data supplies what was
+ * found. Follow-up errors are dropped, such as a missing `run` when the file has `rnu`.
  */
 import type { z } from 'zod';
 import type { Finding } from './finding.ts';
 import { knownKeys } from './json-schema.ts';
 import { nearestName } from '../base/nearest-name.ts';
-import { notBuiltYet } from './not-built.ts';
 import { describeFound, valueAt } from '../base/raw-value.ts';
 
 type Issue = z.core.$ZodIssue;
 
-/** What has to be known of a kind of file besides its issues. */
+/** What the conversion needs to know about a file format. */
 export interface FileKind {
-  /** The keys that may stand in the map at `path`. */
+  /** Returns the keys that the map at `path` allows. */
   readonly knownKeys: (path: readonly string[]) => readonly string[];
-  /** For a key, or a value, that is designed and not built. */
-  readonly notBuiltYet: typeof notBuiltYet;
-  /** Whether what stands there must not be shown. */
+  /** Whether the value at `path` must not be shown. */
   readonly mayBeSecret: (path: readonly string[]) => boolean;
 }
 
-const APP_FILE: FileKind = { knownKeys, notBuiltYet, mayBeSecret };
+const APP_FILE: FileKind = { knownKeys, mayBeSecret };
 
-/** Findings for the issues of a file's schema about `data`, without repetition. */
+/** Returns the findings for the issues that a schema raised about `data`. */
 export function schemaFindings(issues: readonly Issue[], data: unknown, kind = APP_FILE): Finding[] {
   const findings = issues.flatMap((issue) => explain(issue, data, kind));
   const unknown = findings.filter((finding) => finding.part === 'key');
@@ -46,10 +42,9 @@ function unknownKey(parent: readonly string[], key: string, kind: FileKind): Fin
   const path = [...parent, key];
   const names = kind.knownKeys(parent);
   const expected = `one of ${names.join(', ')}`;
-  const later = kind.notBuiltYet(path);
-  const nearest = later === undefined ? nearestName(key, names) : later.instead;
+  const nearest = nearestName(key, names);
   const hint = nearest === undefined ? `expected ${expected}` : `did you mean "${nearest}"?`;
-  const message = later?.message ?? `unknown key; ${hint}`;
+  const message = `unknown key; ${hint}`;
   return { path, part: 'key', message, expected, ...(nearest === undefined ? {} : { nearest }) };
 }
 
@@ -65,12 +60,13 @@ interface WrongChoice {
 }
 
 function wrongChoice({ path, expected, choices, found }: WrongChoice, kind: FileKind): Finding {
-  const later = kind.notBuiltYet(path, found);
-  const nearest = later?.instead ?? (typeof found === 'string' ? nearestName(found, choices) : undefined);
+  if (path.join('.') === 'ledger.store' && found === 'jetstream') {
+    const message = '`jetstream` is not built yet: use `database`';
+    return { path, part: 'value', message, expected, nearest: 'database' };
+  }
+  const nearest = typeof found === 'string' ? nearestName(found, choices) : undefined;
   if (nearest === undefined) return wrongValue(path, expected, { found, isHidden: kind.mayBeSecret(path) });
-  const message =
-    later?.message ??
-    `expected ${expected}, found ${describeFound(found, false)}; did you mean "${nearest}"?`;
+  const message = `expected ${expected}, found ${describeFound(found, false)}; did you mean "${nearest}"?`;
   return { path, part: 'value', message, expected, nearest };
 }
 
@@ -89,7 +85,7 @@ function wrongValueMessage(path: readonly string[], expected: string, { found, i
   return `expected ${expected}; found ${describeFound(found, isHidden)}`;
 }
 
-/** Values of variables, the database's URL, headers and bodies are never shown. */
+/** Environment values, the database URL, and smoke test headers and bodies are never shown. */
 function mayBeSecret(path: readonly string[]): boolean {
   const [top, second, third] = path;
   if (top === 'smoke') return third === 'headers' || third === 'body';

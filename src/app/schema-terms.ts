@@ -1,6 +1,6 @@
 /**
- * The terms in which the schema is written: each carries its `error`, the words that complete
- * "expected ..." whichever of its rules is broken.
+ * Building blocks for the schema. Each has one `error` text that completes "expected ...", whichever of its rules
+ * fails.
  */
 import { z } from 'zod';
 import {
@@ -14,10 +14,10 @@ import {
   SIZE_PATTERN,
 } from '../base/units.ts';
 
-/** Linux takes at most 128 KiB for one variable of a process, its name included. */
+/** Linux limits one environment variable to 128 KiB, including its name. */
 const LONGEST_VARIABLE = 100_000;
 
-/** A map with just these keys; `keys` names the most important ones. */
+/** A map with only these keys. `keys` lists the most important ones for error messages. */
 export function group<Shape extends z.core.$ZodLooseShape>(
   keys: string,
   shape: Shape,
@@ -25,7 +25,7 @@ export function group<Shape extends z.core.$ZodLooseShape>(
   return z.strictObject(shape, { error: `a map with ${keys}` });
 }
 
-/** Text in which `pattern` is found, of at most `longest` UTF-16 units, and fit for a process's environment. */
+/** A string that matches `pattern`, has at most `longest` UTF-16 units, and can be put into an environment variable. */
 export function text(error: string, rule: { pattern?: RegExp; longest?: number }): z.ZodString {
   const bounded = z
     .string({ error })
@@ -34,10 +34,10 @@ export function text(error: string, rule: { pattern?: RegExp; longest?: number }
   return rule.pattern === undefined ? bounded : bounded.regex(rule.pattern, { error });
 }
 
-/** How many entries a map may have; a cluster bounds the cost of its checks by it. */
+/** The default size limit of a map. Kubernetes needs one to bound the cost of its validation rules. */
 export const MOST_ENTRIES = 200;
 
-/** A map from names to values with at least `least` entries, and at most `most`. */
+/** A map with between `least` and `most` entries. */
 export function mapOf<Value extends z.ZodType>(
   names: z.ZodString,
   values: Value,
@@ -56,41 +56,41 @@ export function mapOf<Value extends z.ZodType>(
     .meta({ ...(least === 0 ? {} : { minProperties: least }), maxProperties: most });
 }
 
-/** A whole number within bounds. */
+/** An integer within inclusive bounds. */
 export function wholeNumber(least: number, most: number, of = ''): z.ZodInt {
   const error = `a whole number${of === '' ? '' : ` of ${of}`} from ${least} to ${most}`;
   return z.int({ error }).min(least, { error }).max(most, { error });
 }
 
-/** A duration, in ms once parsed; the bounds and the initial value are written as in the file. */
+/** A duration that parses to ms. The bounds and the default use the file's notation. */
 export function duration(least: string, most: string, initial: string): z.ZodPrefault<QuantitySchema> {
   return durationWithin(least, most, initial).prefault(initial);
 }
 
-/** A duration as in `duration`, without an initial value. */
+/** Like `duration`, without a default. */
 export function durationWithin(least: string, most: string, example: string): QuantitySchema {
   const rule = { pattern: DURATION_PATTERN, parse: parseDuration, least, most };
   return quantity(`a duration from ${least} to ${most} such as ${example}`, rule);
 }
 
-/** A size, in bytes once parsed; the bounds and the initial value are written as in the file. */
+/** A size that parses to bytes. The bounds and the default use the file's notation. */
 export function size(least: string, most: string, initial: string): z.ZodPrefault<QuantitySchema> {
   return sizeWithin(least, most, initial).prefault(initial);
 }
 
-/** A size as in `size`, without an initial value. */
+/** Like `size`, without a default. */
 export function sizeWithin(least: string, most: string, example: string): QuantitySchema {
   const rule = { pattern: SIZE_PATTERN, parse: parseSize, least, most };
   return quantity(`a size from ${least} to ${most} such as ${example}`, rule);
 }
 
-/** An amount of CPU, in thousandths of a core once parsed. */
+/** A CPU quantity that parses to millicores. */
 export function cpuAmount(least: string, most: string): QuantitySchema {
   const rule = { pattern: CPU_PATTERN, parse: parseCpu, least, most };
   return quantity(`an amount of CPU from ${least} to ${most} such as 250m, or "1" with quotes`, rule);
 }
 
-/** A whole percentage, a number once parsed. */
+/** A whole percentage that parses to a number. */
 export function percent(example: string): QuantitySchema {
   const rule = { pattern: PERCENT_PATTERN, parse: parsePercent, least: '1%', most: '100%' };
   return quantity(`a percentage from 1% to 100% such as ${example}`, rule);
@@ -111,19 +111,19 @@ function quantity(
     .transform((text) => rule.parse(text));
 }
 
-/** The first character is a letter because a Kubernetes Service needs that (RFC 1035 label). */
+/** A name that is valid for a Kubernetes Service, which must start with a letter (an RFC 1035 label). */
 export const label = text('a name of at most 40 lower-case letters, digits and -, beginning with a letter', {
   pattern: /^[a-z]([-a-z0-9]*[a-z0-9])?$/,
   longest: 40,
 });
 
-/** As POSIX shells know them. */
+/** A POSIX shell variable name. */
 export const variableName = text('a variable name: letters, digits and _', {
   pattern: /^[A-Za-z_][A-Za-z0-9_]*$/,
   longest: 250,
 });
 
-/** As Kubernetes names most objects (RFC 1123 subdomain). */
+/** A name that is valid for most Kubernetes objects (an RFC 1123 subdomain). */
 export function objectName(error: string): z.ZodString {
   return text(error, { pattern: /^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$/, longest: 253 });
 }
@@ -133,7 +133,7 @@ export const imageName = text('the name of an image such as registry.example/sho
   longest: 500,
 });
 
-// No control character and no space: it is sent in a request line.
+// A path without spaces or control characters, because it is sent in a request line.
 export const httpPath = text('a path that begins with /', { pattern: /^\/[!-~]*$/, longest: 1000 });
 
 export const headerName = text('the name of a request header', {
@@ -141,7 +141,7 @@ export const headerName = text('the name of a request header', {
   longest: 100,
 });
 
-/** The name of a cookie or of a parameter in a URL, which stands in the router's expressions. */
+/** A cookie or query parameter name that is safe to embed in HAProxy expressions. */
 export function plainName(of: string): z.ZodString {
   return text(`the name of a ${of}: letters, digits, -, _ and .`, {
     pattern: /^[A-Za-z0-9._-]+$/,

@@ -1,9 +1,9 @@
 /**
- * The schema of `holdfast.yaml`. It holds only what one key can be judged by itself; what keys must
- * agree on is in `agreement.ts`. It stays convertible into a structural Kubernetes schema: strict
- * objects, maps, lists, no union of types, and conditions (`oneOf`, `anyOf`, `not`) that name required
- * keys only. Every `error` completes the sentence "expected ...", every description is one sentence for
- * an editor. Keys of a cluster stand beside those of a machine: each passes over the other's.
+ * The schema of `holdfast.yaml`. It validates each key by itself, and the rules that span keys are in `cross-field.ts`.
+ *
+ * It must stay convertible to a structural Kubernetes schema: only strict objects, maps and lists, no type unions, and
+ * conditions (`oneOf`, `anyOf`, `not`) that name only required keys. Every `error` completes the sentence "expected
+ * ...", and every description is one sentence for editors. Each platform ignores the other's keys.
  */
 import { z } from 'zod';
 import { database, ledger, migrations } from './database-schema.ts';
@@ -12,7 +12,7 @@ import { group, label, mapOf, objectName, size } from './schema-terms.ts';
 import { service, serviceName } from './service-schema.ts';
 import { smoke } from './smoke-schema.ts';
 
-/** The file as a whole. Its input is plain data as YAML and JSON have it. */
+/** The schema of the whole file. Its input is raw data from YAML or JSON. */
 export const appFileSchema = group('name, services and more', {
   name: label.describe('The name of the application.'),
   services: mapOf(serviceName, service, {
@@ -26,18 +26,20 @@ export const appFileSchema = group('name, services and more', {
     tooFew: 'at least one route',
   })
     .optional()
-    .describe('Which service gets the requests below a path; the longest path wins.'),
-  router: router.prefault({}).describe('Where users reach the application.'),
-  database: database.optional().describe('The database; every service gets its URL as DATABASE_URL.'),
+    .describe('Maps path prefixes to services, and the longest match wins.'),
+  router: router.prefault({}).describe('The entry point for users.'),
+  database: database.optional().describe('The MariaDB database, which every service gets as DATABASE_URL.'),
   migrations: migrations
     .optional()
-    .describe('The changes of the database schema, applied in order before the services start.'),
-  ledger: ledger.optional().describe('Logs of transactions in one order; every service gets LEDGER_URL.'),
+    .describe('The schema migrations, applied in order before new code starts.'),
+  ledger: ledger
+    .optional()
+    .describe('Optional gapless transaction logs, which every service gets as LEDGER_URL.'),
   logs: group('size', {
-    size: size('64Ki', '10Gi', '10Mi').describe('How much output of each process is kept on a machine.'),
+    size: size('64Ki', '10Gi', '10Mi').describe('The size limit of each log file on a machine.'),
   })
     .prefault({})
-    .describe('The output of the processes.'),
+    .describe('The log files of the processes.'),
   smoke,
   imagePullSecrets: z
     .array(
@@ -50,16 +52,16 @@ export const appFileSchema = group('name, services and more', {
     )
     .max(20, { error: 'at most 20 secrets' })
     .default([])
-    .describe('On a cluster: Secrets with the logins of registries, for all pods.'),
+    .describe('The Kubernetes Secrets with registry credentials, for all pods.'),
   testing: z
     .boolean({ error: 'true or false' })
     .optional()
-    .describe('Whether this installation is there to be tested: `holdfast capacity` may put load on it.'),
+    .describe('Whether `holdfast capacity` and `holdfast drill` may run without `--yes`.'),
   paused: z
     .boolean({ error: 'true or false' })
     .default(false)
-    .describe('On a cluster: everything is left as it is until this is false.'),
+    .describe('Whether reconciliation on Kubernetes is suspended.'),
 }).meta({ title: 'holdfast.yaml', description: 'An application that Holdfast runs.' });
 
-/** What the file says, with defaults filled in and units resolved (ms, bytes, thousandths of a core, percent). */
+/** The validated file, with defaults filled in and units resolved (ms, bytes, millicores, percent). */
 export type AppFile = z.output<typeof appFileSchema>;

@@ -1,4 +1,4 @@
-/** The schema of one service: how it is started, asked, counted, and who its users are. */
+/** The schema of one service. */
 import { z } from 'zod';
 import { resources } from './resources-schema.ts';
 import {
@@ -18,13 +18,13 @@ import {
 } from './schema-terms.ts';
 import { envSource } from './value-source.ts';
 
-/** The variables that Holdfast gives to each instance; a file cannot set them. */
+/** The variables that Holdfast sets for each instance, which the file cannot override. */
 export const GIVEN_VARIABLES: readonly string[] = ['PORT', 'HOST', 'DATABASE_URL', 'INSTANCE', 'ROUTER_URL'];
 
-/** Parts of every application: their objects on a cluster are called APP-PART, as those of services are. */
+/** The names of Holdfast's own components. Services cannot use them, because both become objects named APP-NAME. */
 export const PART_NAMES: readonly string[] = ['database', 'migrator', 'router', 'routers'];
 
-/** The longest duration: timers of Node and of HAProxy hold a little more than 24 days. */
+/** The longest duration. The timers of Node and HAProxy overflow after a little more than 24 days. */
 const LONGEST = '576h';
 
 const headerValue = text('text of one line, such as shop.example', {
@@ -33,20 +33,18 @@ const headerValue = text('text of one line, such as shop.example', {
 }).describe('The value of the header.');
 
 const health = group('ready, live, start, timeout, headers', {
-  ready: httpPath.default('/ready').describe('The path that answers 2xx when an instance can take users.'),
-  live: httpPath.optional().describe('The path that answers 2xx while an instance is alive.'),
-  start: duration('1s', '1h', '30s').describe('How long an instance may take until it is ready.'),
+  ready: httpPath.default('/ready').describe('The path of the readiness probe, which must return 2xx.'),
+  live: httpPath.optional().describe('The path of the liveness probe, which must return 2xx.'),
+  start: duration('1s', '1h', '30s').describe('How long an instance may take to become ready.'),
   timeout: durationWithin('1s', '1m', '5s')
     .optional()
-    .describe('How long one answer may take; 2s, and on a cluster 5s once it has been ready.'),
+    .describe('The timeout of one probe, by default 2s, or 5s on Kubernetes after startup.'),
   headers: mapOf(headerName, headerValue, {
     error: 'a map from a request header to its value, such as Host: shop.example',
     most: 10,
   })
     .optional()
-    .describe(
-      'What these questions carry, for a service that answers only under its own name or only to HTTPS.',
-    ),
+    .describe('The request headers of the probes, for a service that requires its own host name or HTTPS.'),
 });
 
 const ONE_KEY = 'exactly one of header, cookie, query, path; assign only beside cookie';
@@ -58,22 +56,22 @@ function hasOneKey({ assign, ...keys }: Readonly<Record<string, unknown>>): bool
 const key = z
   .strictObject(
     {
-      header: headerName.toLowerCase().optional().describe('The request header that names the user.'),
-      cookie: plainName('cookie').optional().describe('The cookie that names the user.'),
+      header: headerName.toLowerCase().optional().describe('The request header that identifies the user.'),
+      cookie: plainName('cookie').optional().describe('The cookie that identifies the user.'),
       assign: z
         .boolean({ error: 'true or false' })
         .optional()
-        .describe('Whether the router gives the cookie, at random, to users without it.'),
-      query: plainName('parameter').optional().describe('The parameter behind the ? that names the user.'),
+        .describe('Whether the router assigns a random cookie to users without one.'),
+      query: plainName('parameter').optional().describe('The query parameter that identifies the user.'),
       path: wholeNumber(1, 20)
         .optional()
-        .describe('The segment of the whole path that names the user: 2 is ann in /users/ann/orders.'),
+        .describe('The path segment that identifies the user, such as 2 for ann in /users/ann/orders.'),
     },
     { error: `a map with ${ONE_KEY}` },
   )
   .refine(hasOneKey, { error: ONE_KEY })
   .meta({
-    description: 'What names the user in a request.',
+    description: 'The part of a request that identifies the user.',
     oneOf: [
       ...['header', 'query', 'path'].map((name) => ({ required: [name], not: { required: ['assign'] } })),
       { required: ['cookie'] },
@@ -85,65 +83,63 @@ const stateful = group('key, table, idle, drain, warmup, handoff', {
   table: z
     .enum(['steady', 'maglev', 'ring', 'rendezvous'], { error: 'steady, maglev, ring or rendezvous' })
     .default('steady')
-    .describe('How users are assigned to instances.'),
-  idle: duration('1s', LONGEST, '15m').describe('How long a session lives unused.'),
-  drain: duration('0s', LONGEST, '10m').describe('How long a leaving instance may keep its users.'),
+    .describe('The algorithm that assigns users to instances.'),
+  idle: duration('1s', LONGEST, '15m').describe('How long an unused session lives.'),
+  drain: duration('0s', LONGEST, '10m').describe('How long a draining instance may keep its users.'),
   warmup: duration('0s', LONGEST, '0s').describe(
-    'How long a new instance takes until it has its full share of new users; with steady, without handoff.',
+    'How long a new instance takes to reach its full share of new users (only for steady without handoff).',
   ),
   handoff: z
     .boolean({ error: 'true or false' })
     .default(false)
     .describe(
-      'Whether the service speaks the hand-over protocol, so that sessions move and survive a crash.',
+      'Whether the service implements session handoff, so that sessions survive releases and crashes.',
     ),
 });
 
 const instances = group('min, max, cpu, memory, sessions, requests', {
-  min: wholeNumber(1, 100).default(2).describe('The least number of instances.'),
+  min: wholeNumber(1, 100).default(2).describe('The minimum number of instances.'),
   max: wholeNumber(1, 100)
     .optional()
-    .describe('The greatest number of instances; 10, or min if that is more.'),
+    .describe('The maximum number of instances, by default the larger of 10 and min.'),
   cpu: percent('70%')
     .optional()
-    .describe('The share of resources.cpu above which there are more; on a machine, of a processor.'),
+    .describe('The autoscaling target as a share of resources.cpu, or of one CPU on a machine.'),
   memory: percent('80%')
     .optional()
-    .describe('On a cluster: the share of resources.memory (256Mi without it) above which there are more.'),
-  sessions: wholeNumber(1, 1_000_000)
-    .optional()
-    .describe('The users with a session that one instance is to have; above that there are more.'),
+    .describe('The autoscaling target on Kubernetes as a share of resources.memory (by default 256Mi).'),
+  sessions: wholeNumber(1, 1_000_000).optional().describe('The autoscaling target in sessions per instance.'),
   requests: wholeNumber(1, 1_000_000)
     .optional()
-    .describe('The requests a second that one instance is to have; above that there are more.'),
+    .describe('The autoscaling target in requests per second per instance.'),
 });
 
 const variables = mapOf(
   variableName.refine((name) => !GIVEN_VARIABLES.includes(name), {
-    error: `a name other than ${GIVEN_VARIABLES.join(', ')}, which Holdfast itself gives to each instance`,
+    error: `a name other than ${GIVEN_VARIABLES.join(', ')}, which Holdfast sets for each instance`,
   }),
   envSource,
   { error: 'a map from a variable to the source of its value, such as LOG_LEVEL: { value: info }' },
 );
 
-const HOW_IT_STARTS = 'run, how a machine starts it, or image, what a cluster starts it from';
+const HOW_IT_STARTS = 'run (the command on a machine) or image (for Kubernetes)';
 
 export type KeyInFile = z.output<typeof key>;
 
 export const service = group('run, image and more', {
   run: text('the command that starts one instance', { pattern: /\S/ })
     .optional()
-    .describe(
-      'The command that starts one instance on a machine, where the file is; it listens on HOST and PORT.',
-    ),
-  image: imageName.optional().describe('The image that an instance is started from on a cluster.'),
+    .describe('The shell command that starts one instance on a machine, which must listen on HOST and PORT.'),
+  image: imageName.optional().describe('The container image on Kubernetes.'),
   env: variables.prefault({}).describe('The environment variables of an instance.'),
   port: z
-    .enum(['none'], { error: 'none, for a worker that listens to nobody; other services get theirs in PORT' })
+    .enum(['none'], { error: 'none, for a worker; other services get their port in PORT' })
     .optional()
-    .describe('none for a worker, which listens to nobody and is asked nothing.'),
-  health: health.prefault({}).describe('How an instance is asked whether it can take users.'),
-  stateful: stateful.optional().describe('For a service that keeps the sessions of its users in memory.'),
+    .describe('Marks a worker, which gets no port, requests or health checks.'),
+  health: health.prefault({}).describe('The health checks.'),
+  stateful: stateful
+    .optional()
+    .describe('Enables sticky sessions, for a service that keeps sessions in memory.'),
   changesSchema: z
     .boolean({ error: 'true or false' })
     .default(false)
@@ -151,14 +147,16 @@ export const service = group('run, image and more', {
   databaseVariables: z
     .enum(['all', 'url'], { error: 'all or url' })
     .optional()
-    .describe('url leaves DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME unset; all without it.'),
-  resources: resources.optional().describe('What one instance takes of a node of the cluster.'),
-  instances: instances.prefault({}).describe('How many instances run.'),
-  stop: duration('0s', '1h', '10s').describe('How long an instance may take to end after SIGTERM.'),
+    .describe(
+      'Whether to set DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME (all, the default) or only the URLs.',
+    ),
+  resources: resources.optional().describe('The Kubernetes resources of each instance.'),
+  instances: instances.prefault({}).describe('The number of instances, and the autoscaling targets.'),
+  stop: duration('0s', '1h', '10s').describe('How long an instance may take to exit after SIGTERM.'),
 })
   .refine(({ run, image }) => run !== undefined || image !== undefined, { error: HOW_IT_STARTS })
   .meta({ description: 'One service.', anyOf: [{ required: ['run'] }, { required: ['image'] }] });
 
 export const serviceName = label.refine((name) => !PART_NAMES.includes(name), {
-  error: `a name other than ${PART_NAMES.join(', ')}, which are parts of every application`,
+  error: `a name other than ${PART_NAMES.join(', ')}, which are reserved for components of Holdfast`,
 });

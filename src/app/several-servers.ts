@@ -1,7 +1,7 @@
-/** Topologies in which the application's own database has several servers, one of which takes writes. */
+/** The topologies in which Holdfast manages several servers, one of which is the primary. */
 export type SeveralServers = 'replication' | 'galera';
 
-/** Whether a database, of the file or as its status tells it, has several servers of Holdfast's own. */
+/** Whether a database, from the spec or from a status, has several managed servers. */
 export function hasSeveralServers<T extends { readonly topology: string }>(
   database: T | undefined,
 ): database is T & { readonly topology: SeveralServers } {

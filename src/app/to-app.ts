@@ -1,4 +1,4 @@
-/** Turns a checked file into the model: lists instead of maps, one kind for each source, all defaults. */
+/** Converts a validated file into the model, with lists instead of maps, tagged value sources, and all defaults. */
 import { defaultDatabaseName } from './agreement.ts';
 import { defined } from '../base/defined.ts';
 import type {
@@ -20,7 +20,7 @@ import type { AppFile } from './schema.ts';
 import type { KeyInFile } from './service-schema.ts';
 import type { EnvSource } from './value-source.ts';
 
-/** `file` has passed the schema and what its keys must agree on. */
+/** `file` must have passed the schema and the cross-field validation. */
 export function toApp(file: AppFile): App {
   const database = file.database && toDatabase(file.database, file.name);
   return {
@@ -39,7 +39,7 @@ export function toApp(file: AppFile): App {
   };
 }
 
-/** Kubernetes finds no number of instances by load without them. */
+/** The default requests for an autoscaled service, because a HorizontalPodAutoscaler cannot work without them. */
 const RESERVED_FOR_LOAD = { cpu: 100, memory: 256 * 2 ** 20 };
 
 function toService(name: string, service: AppFile['services'][string]): Service {
@@ -64,7 +64,7 @@ function toService(name: string, service: AppFile['services'][string]): Service 
   };
 }
 
-/** The schema has seen to it that there is exactly one. */
+/** The schema guarantees exactly one key. */
 function toUserKey({ header, cookie, assign = false, query, path }: KeyInFile): UserKey {
   if (header !== undefined) return { kind: 'header', name: header };
   if (cookie !== undefined) return { kind: 'cookie', name: cookie, assign };
@@ -74,7 +74,7 @@ function toUserKey({ header, cookie, assign = false, query, path }: KeyInFile): 
 
 type ResourcesInFile = AppFile['services'][string]['resources'];
 
-/** A percentage needs an amount that it is of. */
+/** Adds default requests where an autoscaling target is a percentage of them. */
 function toResources(
   resources: ResourcesInFile,
   load: { cpu?: number | undefined; memory?: number | undefined } = {},
@@ -115,7 +115,7 @@ function toSmokeRequest({ body, ...request }: AppFile['smoke'][number]): SmokeRe
   return { ...request, ...defined({ body }) };
 }
 
-/** The schema has seen to it that there is exactly one source. */
+/** The schema guarantees exactly one source. */
 function toSource(source: EnvSource, variable: string): ValueSource {
   const { value, generate, from, file, secret, service } = source;
   if (value !== undefined) return { kind: 'value', value };
@@ -127,7 +127,7 @@ function toSource(source: EnvSource, variable: string): ValueSource {
   return { kind: 'service', service: service ?? '', key };
 }
 
-/** One service alone gets every request, workers aside. */
+/** Without `routes`, the only service that is not a worker gets every request. */
 function toRoutes(file: AppFile): Route[] {
   const [only] = Object.keys(file.services).filter((name) => file.services[name]?.port !== 'none');
   return Object.entries(file.routes ?? (only === undefined ? {} : { '/': only }))
@@ -135,7 +135,7 @@ function toRoutes(file: AppFile): Route[] {
     .toSorted((a, b) => b.path.length - a.path.length || (a.path < b.path ? -1 : 1));
 }
 
-/** One to write to, one that has every write, and one more to take its place. */
+/** The default number of servers: a primary, a standby, and a replica that can replace the standby. */
 const SERVERS = 3;
 
 function toDatabase(database: NonNullable<AppFile['database']>, appName: string): Database {

@@ -1,4 +1,4 @@
-/** Where the values of variables come from: a map with exactly one source, told by its key. */
+/** The schema of a value's source, which is a map with exactly one kind of source. */
 import { z } from 'zod';
 import { isMap } from '../base/raw-value.ts';
 import { filePath, label, objectName, text, variableName, wholeNumber } from './schema-terms.ts';
@@ -20,12 +20,12 @@ function hasOneSource(source: Readonly<Record<string, unknown>>): boolean {
 const sourceShape = {
   value: text('text (a number or true needs quotes)', {})
     .optional()
-    .describe('The value itself; for what is no secret.'),
-  from: variableName.optional().describe('The variable of the calling shell that has the value.'),
-  file: filePath.optional().describe('The file that has the value, relative to the folder of this file.'),
+    .describe('A literal value, for anything that is not secret.'),
+  from: variableName.optional().describe('The name of a variable in the calling shell.'),
+  file: filePath.optional().describe('A file with the value, relative to the folder of holdfast.yaml.'),
   secret: objectName('the name of a secret')
     .optional()
-    .describe('The secret that has the value under `key`; on a machine the folder .holdfast/secrets/SECRET.'),
+    .describe('The Secret with the value under `key`, or on a machine the folder .holdfast/secrets/SECRET.'),
   key: text('a key: letters, digits, -, _ and .', {
     pattern: /^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$/,
     longest: 253,
@@ -35,7 +35,7 @@ const sourceShape = {
 };
 
 const ENV_SOURCE = 'exactly one of value, generate, from, file, secret with key, service';
-/** For those who write `NAME: text`, as other tools have it. */
+/** The hint for users who write `NAME: text`, as they would in other tools. */
 const PLAIN_VALUE =
   'the source of the value; for plain text write { value: ... }, a number or true in quotes';
 
@@ -46,10 +46,10 @@ export const envSource = z
       ...sourceShape,
       generate: wholeNumber(16, 1024, 'bytes')
         .optional()
-        .describe('A random value of so many bytes, made once and kept.'),
+        .describe('The length in bytes of a random value that is generated once and kept.'),
       service: label
         .optional()
-        .describe('The service that has the same value, under `key` or the same name.'),
+        .describe('Another service whose variable (`key`, or the same name) supplies the value.'),
     },
     { error: ({ input }) => (isMap(input) ? ENV_SOURCE : PLAIN_VALUE) },
   )
@@ -61,18 +61,18 @@ export const envSource = z
 
 const URL_SOURCE = 'exactly one of value, from, file, secret with key';
 
-/** The source of what leads to a server that Holdfast does not run. */
+/** The source of an external server's URL. */
 const serverSource = z
   .strictObject(sourceShape, { error: URL_SOURCE })
   .refine(hasOneSource, { error: URL_SOURCE })
   .meta({ oneOf: [...['value', 'from', 'file'].map(withoutKey), withKey] });
 
 export const urlSource = serverSource.describe(
-  'Where the URL of your own server comes from, for example { from: DATABASE_URL }.',
+  'The source of the URL of an external server, such as { from: DATABASE_URL }.',
 );
 
 export const replicasSource = serverSource.describe(
-  'Where the URLs of its replicas come from, spaces between them; a backfill waits for those.',
+  'The source of the space-separated URLs of external replicas, which backfills wait for.',
 );
 
 export type EnvSource = z.output<typeof envSource>;

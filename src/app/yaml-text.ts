@@ -1,16 +1,15 @@
 /**
- * Reads YAML text as plain data whose every key and value has a place in the text. Only the plain part
- * of YAML is taken: one document, maps with names as keys, no anchors, aliases or tags. The words of the
- * YAML library are replaced where they could quote a value, which may be a secret.
+ * Parses YAML into raw data, and keeps the position of every key and value. It accepts only one document with plain
+ * keys, and no anchors, aliases or tags. The library's messages are replaced, because they could quote a secret.
  */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument, visit } from 'yaml';
 import type { Document, Node, Pair } from 'yaml';
 import { indexOf } from '../base/raw-value.ts';
 
 export interface Place {
-  /** From 1. */
+  /** The line, counted from 1. */
   readonly line: number;
-  /** From 1, in UTF-16 units. */
+  /** The column, counted from 1 in UTF-16 units. */
   readonly column: number;
 }
 
@@ -20,10 +19,13 @@ export interface TextProblem extends Place {
 }
 
 export interface YamlText {
-  /** Plain data: maps, lists, text, numbers, booleans, null. Undefined when the text has no usable form. */
+  /** Maps, lists, strings, numbers, booleans and null, or undefined if the text could not be parsed. */
   readonly data: unknown;
   readonly problems: readonly TextProblem[];
-  /** Where a key or its value stands; if it is missing, where its nearest existing parent's key stands. */
+  /**
+   * Returns the position of a key or its value. For a missing key, it returns that of the nearest existing parent's
+   * key.
+   */
   readonly place: (path: readonly string[], part: 'key' | 'value') => Place;
 }
 
@@ -31,11 +33,11 @@ interface Fault {
   readonly offset: number;
   readonly message: string;
   readonly expected: string;
-  /** The rest of the file can still be judged. */
+  /** Whether the rest of the file can still be validated. */
   readonly harmless?: boolean;
 }
 
-/** Never throws. A byte order mark is passed over; lines may end with CRLF. */
+/** Never throws. It accepts a byte order mark and CRLF line endings. */
 export function readYaml(text: string): YamlText {
   const lines = new LineCounter();
   const placeOf = (offset: number): Place => {
@@ -54,9 +56,12 @@ export function readYaml(text: string): YamlText {
 }
 
 const WORDS: Readonly<Record<string, { message: string; expected: string }>> = {
-  DUPLICATE_KEY: { message: 'this key stands here twice', expected: 'each key once' },
+  DUPLICATE_KEY: { message: 'this key appears twice', expected: 'each key once' },
   TAB_AS_INDENT: { message: 'a tab in the indentation; use spaces', expected: 'spaces' },
-  MULTIPLE_DOCS: { message: 'a second YAML document begins here; write one only', expected: 'one document' },
+  MULTIPLE_DOCS: {
+    message: 'a second YAML document begins here; only one is allowed',
+    expected: 'one document',
+  },
   TAG_RESOLVE_FAILED: {
     message: 'YAML tags (!) cannot be used; put text with ! in quotes',
     expected: 'plain values',
@@ -67,7 +72,7 @@ const WORDS: Readonly<Record<string, { message: string; expected: string }>> = {
   },
   BAD_ALIAS: { message: 'aliases (*) cannot be used; put text with * in quotes', expected: 'a plain value' },
   UNEXPECTED_TOKEN: { message: 'this does not belong here', expected: 'key: value' },
-  MULTILINE_IMPLICIT_KEY: { message: 'this line is no "key: value"', expected: 'key: value' },
+  MULTILINE_IMPLICIT_KEY: { message: 'this line is not "key: value"', expected: 'key: value' },
   MISSING_CHAR: {
     message: 'a closing quote, a comma or a colon is missing before this',
     expected: 'complete YAML',
@@ -83,7 +88,7 @@ const WORDS: Readonly<Record<string, { message: string; expected: string }>> = {
   },
 };
 
-/** Of the faults that break the text only the first: the others mostly follow from it. */
+/** Keeps only the first fatal syntax error, because the others usually follow from it. */
 function syntaxFaults(document: Document.Parsed): Fault[] {
   const faults = [...document.errors, ...document.warnings].map((problem): Fault => {
     const words = WORDS[problem.code] ?? { message: 'this is not valid YAML', expected: 'YAML' };
@@ -122,7 +127,7 @@ function unwantedNode(node: Node): Omit<Fault, 'offset'> | undefined {
 }
 
 function unwantedKey(pair: Pair): Omit<Fault, 'offset'> | undefined {
-  // The name would set the prototype of an object instead of a key.
+  // `__proto__` would set an object's prototype instead of a key.
   if (isScalar(pair.key) && pair.key.value !== '__proto__') return undefined;
   return { message: 'this cannot be a key; use a name', expected: 'a name' };
 }
@@ -139,26 +144,26 @@ function offsetOf(root: unknown, path: readonly string[], part: 'key' | 'value')
   return part === 'key' || isNothing(value) ? keyOffset : (startOf(value) ?? keyOffset);
 }
 
-/** What stands under a key of a map, or at a place of a list; there the value is its own key. */
+/** Returns a map's entry or a list's item. An item serves as its own key. */
 function childOf(parent: unknown, name: string): { key: unknown; value: unknown } | undefined {
   if (!isSeq(parent)) return findPair(parent, name);
   const value = parent.items[indexOf(name)];
   return value === undefined ? undefined : { key: value, value };
 }
 
-/** The last of equal keys, whose value the data has. */
+/** Returns the last of duplicate keys, because that is the one whose value the data has. */
 function findPair(map: unknown, name: string): Pair | undefined {
   if (!isMap(map)) return undefined;
   return map.items.findLast((pair) => isScalar(pair.key) && keyText(pair.key.value) === name);
 }
 
-/** A key as plain data has it: the text of a number, and no text for an empty key. */
+/** Converts a key to the string that the raw data uses for it. A null key becomes empty. */
 function keyText(key: unknown): string {
   if (key === null) return '';
   return typeof key === 'string' ? key : JSON.stringify(key);
 }
 
-/** `key:` with nothing after it has no place of its own. */
+/** A `key:` without a value has no position of its own. */
 function isNothing(node: unknown): boolean {
   return isScalar(node) && node.value === null;
 }

@@ -1,4 +1,4 @@
-/** Keeps checkpoints as files, one for each log. Only one process at a time may write to the folder. */
+/** Stores checkpoints as one file per log. Only one process at a time may write to the folder. */
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readIfThere, removeFile, replaceFile, syncFolder } from '../base/files.ts';

@@ -1,6 +1,8 @@
-/** Where the last checkpoint of each log is kept, outside the database: a folder on a machine, a ConfigMap on a cluster. */
+/**
+ * The store for each log's last checkpoint, outside the database: a folder on a machine, or a ConfigMap on Kubernetes.
+ */
 
-/** Replaces the checkpoint of one log. Undefined stands for none. */
+/** A change of one log's checkpoint. Undefined means that there is none. */
 export interface CheckpointChange {
   readonly log: string;
   readonly before: string | undefined;
@@ -10,16 +12,16 @@ export interface CheckpointChange {
 export interface CheckpointStore {
   /** How often the checkpoints of growing logs are saved. */
   readonly saveEveryMs: number;
-  /** The shortest time between two saves, when clients ask for new checkpoints more often than that. */
+  /** The minimum time between two saves, however often clients request new checkpoints. */
   readonly saveGapMs: number;
-  /** How many logs it has room for. */
+  /** The number of logs that the store has room for. */
   readonly mostLogs: number;
-  /** The signed notes, by log. */
+  /** Returns the signed notes by log. */
   load(): Promise<ReadonlyMap<string, string>>;
   /** Compare-and-swap: changes nothing and returns false unless every `before` is what is stored. */
   replace(changes: readonly CheckpointChange[]): Promise<boolean>;
-  /** Publishes why the ledger has halted, or that it has not, where the platform can't ask the process itself. */
+  /** Publishes why the ledger has halted, or clears that, on platforms that cannot ask the process itself. */
   reportHalt?(problem: string | undefined): Promise<void>;
-  /** Names the place of a log's checkpoint in a message. */
+  /** Describes where a log's checkpoint is stored, for messages. */
   placeOf(log: string): string;
 }

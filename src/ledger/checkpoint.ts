@@ -1,22 +1,22 @@
 /**
- * A log's size and root, signed: https://c2sp.org/tlog-checkpoint, in the format https://c2sp.org/signed-note with Ed25519.
- * Pure.
+ * Signs and verifies checkpoints (https://c2sp.org/tlog-checkpoint), as Ed25519 signed notes
+ * (https://c2sp.org/signed-note). Pure.
  */
 import { createPrivateKey, createPublicKey, hash, sign, verify, type KeyObject } from 'node:crypto';
 import { UserError } from '../base/errors.ts';
 
 export interface Checkpoint {
-  /** Which log it is about; also the name of the key. */
+  /** The log's identity, which is also the key's name. */
   readonly origin: string;
   readonly size: number;
   readonly root: Buffer;
 }
 
-/** What Ed25519 is called in the id of a key. */
+/** The signature type byte for Ed25519. */
 const ED25519 = Buffer.from([1]);
 const ID_BYTES = 4;
 const SEED_BYTES = 32;
-/** What stands before the 32 bytes of an Ed25519 key in PKCS #8 and SPKI (RFC 8410). */
+/** The prefixes of a raw 32-byte Ed25519 key in PKCS #8 and SPKI (RFC 8410). */
 const PRIVATE = Buffer.from('302e020100300506032b657004220420', 'hex');
 const PUBLIC = Buffer.from('302a300506032b6570032100', 'hex');
 
@@ -27,7 +27,7 @@ export function signingKey(seed: string): KeyObject {
   return createPrivateKey({ key: Buffer.concat([PRIVATE, bytes]), format: 'der', type: 'pkcs8' });
 }
 
-/** The key by which others check a log's checkpoints: `ORIGIN+ID+KEY`. */
+/** Returns the public key that verifies a log's checkpoints, as `ORIGIN+ID+KEY`. */
 export function verifierKey(origin: string, key: KeyObject): string {
   const bytes = publicBytes(key);
   const id = keyId(origin, bytes).toString('hex');
@@ -40,17 +40,21 @@ export function signCheckpoint({ origin, size, root }: Checkpoint, key: KeyObjec
   return `${text}\n— ${origin} ${signature.toString('base64')}\n`;
 }
 
-/** What a checkpoint says, whoever has signed it. @throws UserError for what is none */
+/**
+ * Parses a checkpoint without verifying its signature.
+ * @throws UserError if it is malformed
+ */
 export function parseCheckpoint(note: string): Checkpoint {
   const [origin = '', size = '', root = ''] = note.split('\n');
   if (origin === '' || !/^(0|[1-9]\d{0,15})$/.test(size) || strictBase64(root).length !== 32)
-    throw new UserError(
-      'this is no checkpoint of a log: expected its name, its size and its root, a line each',
-    );
+    throw new UserError('this is not a checkpoint: expected the log name, size and root on separate lines');
   return { origin, size: Number(size), root: Buffer.from(root, 'base64') };
 }
 
-/** A checkpoint that the owner of the key has signed. @throws UserError */
+/**
+ * Verifies and parses a checkpoint.
+ * @throws UserError unless `verifier` signed it for its own origin
+ */
 export function openCheckpoint(note: string, verifier: string): Checkpoint {
   const checkpoint = parseCheckpoint(openNote(note, verifier));
   const { name } = parseVerifier(verifier);
@@ -58,7 +62,10 @@ export function openCheckpoint(note: string, verifier: string): Checkpoint {
   throw new UserError(`the checkpoint is about the log ${checkpoint.origin}, the key is for ${name}`);
 }
 
-/** The text of a note that the owner of the key has signed. @throws UserError */
+/**
+ * Verifies a signed note and returns its text.
+ * @throws UserError unless `verifier` signed it
+ */
 export function openNote(note: string, verifier: string): string {
   const { name, id, key } = parseVerifier(verifier);
   const end = note.lastIndexOf('\n\n') + 1;
@@ -81,7 +88,7 @@ function parseVerifier(text: string): { name: string; id: Buffer; key: KeyObject
   const bytes = Buffer.from(encoded, 'base64').subarray(1);
   if (bytes.length !== 32 || !keyId(name, bytes).equals(Buffer.from(id, 'hex')))
     throw new UserError(
-      'this is no public key of a log: expected NAME+ID+KEY, as `holdfast ledger key` prints it',
+      'this is not the public key of a log: expected NAME+ID+KEY, as `holdfast ledger key` prints it',
     );
   const key = createPublicKey({ key: Buffer.concat([PUBLIC, bytes]), format: 'der', type: 'spki' });
   return { name, id: Buffer.from(id, 'hex'), key };
@@ -93,7 +100,7 @@ function strictBase64(text: string): Buffer {
   return bytes.toString('base64') === text ? bytes : Buffer.alloc(0);
 }
 
-/** Exporting a key takes longer than signing with it. */
+/** Public keys are cached, because exporting one takes longer than signing. */
 const exported = new WeakMap<KeyObject, Buffer>();
 
 function publicBytes(key: KeyObject): Buffer {

@@ -1,4 +1,4 @@
-/** Describes a log whose state in the database does not continue what was signed. Pure. */
+/** Describes a log whose state in the database does not extend what was signed. Pure. */
 import { OperationError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
 
@@ -14,7 +14,7 @@ export interface Divergence {
   readonly isDamaged: boolean;
 }
 
-/** The database does not have the log that it had. Only an operator can decide what follows. */
+/** A log was truncated or altered. Only an operator can decide how to continue. */
 export class LogChanged extends OperationError {}
 
 export const REPAIR =
@@ -28,15 +28,15 @@ export function whatChanged({ log, had, has }: Divergence): string {
   return `the log ${log} was shortened or changed: ${what}`;
 }
 
-/** Names the receipts that no longer hold if the log continues from what the database has. */
+/** Describes the receipts that become invalid if the log continues from the database's contents. */
 export function lostReceipts({ had, has, time }: Divergence): string {
-  // A root says that some entry differs, but not which one.
+  // A different root shows that some entry differs, but not which one.
   if (has >= had) return `any of the receipts 1 to ${had} may be lost`;
   const lost = has + 1 === had ? `receipt ${had} is lost` : `receipts ${has + 1} to ${had} are lost`;
   return time === undefined ? lost : `${lost}, as is every receipt with a time after ${time}`;
 }
 
-/** @param place where the checkpoint of the first log is kept */
+/** @param place where the first log's checkpoint is stored */
 export function haltReason(first: Divergence, others: number, place: string): string {
   const more = others === 0 ? '' : ` The same holds for ${counted(others, 'other log')}.`;
   const otherwise = first.isDamaged

@@ -19,7 +19,7 @@ const ENTRY_FIELDS: readonly string[] = [
   'hash',
 ] satisfies (keyof Entry)[];
 
-/** The name of the first field of a leaf that is malformed. */
+/** Returns the name of a leaf's first malformed field. */
 export function malformedLeafField(value: Omit<Receipt, 'log'>): string | undefined {
   const { seq, time, key, hash } = Object(value) as Fields;
   if (!Number.isSafeInteger(seq) || Number(seq) < 1) return 'seq';
@@ -28,7 +28,7 @@ export function malformedLeafField(value: Omit<Receipt, 'log'>): string | undefi
   return matches(hash, HASH) ? undefined : 'hash';
 }
 
-/** What is wrong with an entry by itself, whatever its type claims. @param name such as `entry 7` */
+/** Validates an untrusted entry by itself. `name` identifies it in the message, as in `entry 7`. */
 export function entryProblem(entry: Entry, name: string): string | undefined {
   const field = malformedLeafField(entry);
   if (field !== undefined) return `the ${field} of ${name} is malformed`;

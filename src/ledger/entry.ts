@@ -1,35 +1,35 @@
-/** What an entry is, and which bytes of it the tree is made from. Pure. */
+/** Ledger entries, and how their Merkle leaves are computed. Pure. */
 import { hash } from 'node:crypto';
 import { leafHash } from './merkle/tree-hash.ts';
 
-/** An entry as everybody reads it. */
+/** An entry as clients read it. */
 export interface Entry {
-  /** From 1, without a gap. */
+  /** The gapless sequence number, counted from 1. */
   readonly seq: number;
-  /** RFC 3339 in UTC with microseconds: later entries are greater as text, too. */
+  /** The time in RFC 3339, in UTC with microseconds, so that later entries also sort later as text. */
   readonly time: string;
   readonly key: string;
-  /** Null once it was erased. */
+  /** Null after erasure. */
   readonly payload: string | null;
-  /** Goes with the payload: without it nobody can guess the payload from its hash. Hex. */
+  /** The salt in hex. It is erased with the payload, which then cannot be guessed from its hash. */
   readonly salt: string | null;
-  /** SHA-256 of the salt, as it stands here, and the payload behind it; stays. Hex. */
+  /** The hex SHA-256 of the hex salt followed by the payload. It survives erasure. */
   readonly hash: string;
 }
 
-/** What whoever appends gets: the same for the same key, for ever. */
+/** The result of an append, which never changes for a given key. */
 export interface Receipt extends Pick<Entry, 'seq' | 'time' | 'key' | 'hash'> {
   readonly log: string;
 }
 
 export const SALT_BYTES = 16;
 
-/** SHA-256 of the salt in hex and the payload behind it, in hex. */
+/** Returns the hex SHA-256 of the hex salt followed by the payload. */
 export function payloadHash(salt: string, payload: string): string {
   return hash('sha256', salt + payload);
 }
 
-/** The leaf of an entry: its number, time and payload's hash, a line each, then its key. */
+/** Returns the leaf hash of an entry's number, time, payload hash and key, joined by newlines. */
 export function entryLeaf({ seq, time, hash, key }: Pick<Entry, 'seq' | 'time' | 'hash' | 'key'>): Buffer {
   return leafHash(`${seq}\n${time}\n${hash}\n${key}`);
 }
@@ -39,7 +39,7 @@ export function timeText(time: number): string {
   return timeWriter()(time);
 }
 
-/** The same for many times, which are most often of the same millisecond as the one before. */
+/** Returns a faster `timeText` for consecutive times, which usually fall into the same millisecond. */
 export function timeWriter(): (time: number) => string {
   let [known, text] = [NaN, ''];
   return (time) => {

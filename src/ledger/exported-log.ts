@@ -1,4 +1,4 @@
-/** Reads a log as `ledger tail --json` prints it, one entry a line, and however an editor or a shell has saved it since. */
+/** Reads the output of `ledger tail --json`, even if an editor or a shell has changed its encoding or line endings. */
 import { TextDecoder } from 'node:util';
 import { encodingOf } from '../base/file-text.ts';
 import type { Entry } from './entry.ts';
@@ -9,7 +9,7 @@ import type { LogCheck } from './log-check.ts';
 const LONGEST_LINE = 8 * MOST_PAYLOAD_BYTES;
 const JSON_STRING = /"(?:[^"\\]|\\.)*"/g;
 
-/** Adds every entry to the check. The first line that is not an entry ends the reading, as a problem of the check. */
+/** Adds every entry to `check`. The first line that is not an entry is noted as a problem, and ends the reading. */
 export async function readExport(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   check: LogCheck,
@@ -44,7 +44,7 @@ async function* linesOf(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 /** @throws SyntaxError */
 function entryIn(line: string): Entry {
   const entry = JSON.parse(line) as Entry;
-  // Of a field that stands twice, JSON.parse takes the last value and other programs take the first.
+  // Duplicate fields are rejected, because JSON.parse takes the last value and other parsers take the first.
   const fields = line.replaceAll(JSON_STRING, '').split(':').length - 1;
   if (fields !== Object.keys(Object(entry)).length) throw new SyntaxError('a field is repeated');
   return entry;

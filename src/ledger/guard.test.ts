@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import type { CheckpointStore } from './checkpoint-store.ts';
 import { parseCheckpoint, signCheckpoint } from './checkpoint.ts';
 import { LogChanged } from './divergence.ts';
-import { CheckpointNotKept, LogGuard } from './guard.ts';
+import { CheckpointNotStored, LogGuard } from './guard.ts';
 import { MOST_LOG_CHARACTERS, MOST_LOGS_ON_A_CLUSTER } from './limits.ts';
 import type { LogReader } from './log-reader.ts';
 import { treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
@@ -108,7 +108,7 @@ async function forkIn(history: readonly [(typeof ACTIONS)[number], number, numbe
       outage: () => (app.isStoreDown = amount < 3),
     };
     await Promise.resolve(actions[action]()).catch((error: unknown) => {
-      if (!(error instanceof LogChanged || error instanceof CheckpointNotKept)) throw error;
+      if (!(error instanceof LogChanged || error instanceof CheckpointNotStored)) throw error;
     });
     if (action !== 'append' && action !== 'change') continue;
     for (let length = 1; length <= app.payloads.length; length += 1)

@@ -1,12 +1,12 @@
 /**
  * The only holder of the signing key. It keeps the ledger from signing two histories under one origin:
  *
- * - It trusts the tree of a log only after proving that it continues the checkpoint that is kept outside the database. From then
- *   on the tree grows only by the commits of this process.
+ * - It trusts a log's tree only after proving that it extends the checkpoint stored outside the database. From then on
+ *   the tree grows only by this process's commits.
  * - It signs a smaller size only with a consistency proof that leads to the trusted tree.
- * - It hands out a signature only after a checkpoint at least as large was stored, by compare-and-swap. So no restart and no
- *   second process can forget what was signed.
- * - A log without a kept checkpoint gets a new origin.
+ * - It returns a signature only after storing a checkpoint at least as large, by compare-and-swap. So neither a restart
+ *   nor a second process can forget what was signed.
+ * - A log without a stored checkpoint gets a new origin.
  */
 import type { KeyObject } from 'node:crypto';
 import { messageOf, OperationError } from '../base/errors.ts';
@@ -19,7 +19,7 @@ import type { LogReader } from './log-reader.ts';
 import { EMPTY_TREE, isSameTree, treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
 import { newOrigin } from './origin.ts';
 
-/** The first check of a process recomputes this many of the last entries, of all logs together. */
+/** A process's first check recomputes this many of the latest entries, across all logs. */
 const RECENT = 10_000;
 
 interface Guarded {
@@ -30,7 +30,7 @@ interface Guarded {
 }
 
 /** Another process or an operator has changed the store. The request can be sent again after the next check. */
-export class CheckpointNotKept extends OperationError {}
+export class CheckpointNotStored extends OperationError {}
 
 export class LogGuard {
   readonly #store: CheckpointStore;
@@ -39,7 +39,7 @@ export class LogGuard {
   #logs = new Map<string, Guarded>();
   readonly #unsaved = new Set<string>();
   #hasChecked = false;
-  /** Checks and saves run one after the other. */
+  /** The tail of the queue that serialises checks and saves. */
   #turn: Promise<unknown> = Promise.resolve();
   #nextSave: Promise<void> | undefined;
   #savedAt = -Infinity;
@@ -81,7 +81,7 @@ export class LogGuard {
       throw new LogChanged(haltReason(first, diverged.length - 1, this.#store.placeOf(first.log)));
   }
 
-  /** The trusted tree of a log; empty for one that has no entries. */
+  /** Returns a log's trusted tree, which is empty if it has no entries. */
   treeOf(log: string): GrowingTree {
     return this.#logs.get(log)?.tree ?? EMPTY_TREE;
   }
@@ -90,7 +90,7 @@ export class LogGuard {
     return isSameTree(this.treeOf(log), tree);
   }
 
-  /** Whether the log exists, or else reserves room for it. */
+  /** Returns whether the log may be appended to, and reserves room in the store for a new one. */
   admit(log: string): boolean {
     if (this.#logs.has(log)) return true;
     if (this.#logs.size >= this.mostLogs) return false;
@@ -117,13 +117,16 @@ export class LogGuard {
     return this.#nextSave;
   }
 
-  /** Undefined for a log without checkpoints. @throws CheckpointNotKept */
+  /**
+   * Returns undefined for a log without checkpoints.
+   * @throws CheckpointNotStored
+   */
   async publicKey(log: string): Promise<string | undefined> {
     const origin = await this.#originKeptUpTo(log, 1);
     return origin && verifierKey(origin, this.#key);
   }
 
-  /** For a halted ledger, which trusts no tree: the key of the kept checkpoint. */
+  /** Returns the key of the stored checkpoint, for a halted ledger that trusts no tree. */
   async keptPublicKey(log: string): Promise<string | undefined> {
     const note = (await this.#store.load()).get(log);
     return note && verifierKey(parseCheckpoint(note).origin, this.#key);
@@ -132,7 +135,7 @@ export class LogGuard {
   /**
    * Signs the first `size` entries of a log, which must be at most those of its trusted tree.
    * @returns undefined for a log that the store has no room for
-   * @throws LogChanged, CheckpointNotKept
+   * @throws LogChanged, CheckpointNotStored
    */
   async sign(log: string, size: number, reader: LogReader): Promise<string | undefined> {
     const tree = this.treeOf(log);
@@ -150,7 +153,7 @@ export class LogGuard {
     const isKept = (): boolean => (guarded.kept?.size ?? 0) >= size;
     if (!isKept()) await this.save();
     if (isKept()) return guarded.origin;
-    throw new CheckpointNotKept(`the checkpoint of the log ${log} is not stored yet; try again`);
+    throw new CheckpointNotStored(`the checkpoint of the log ${log} is not stored yet; try again`);
   }
 
   async #write(): Promise<void> {
@@ -165,7 +168,7 @@ export class LogGuard {
     if (changes.length === 0) return;
     const isStored = await this.#store.replace(changes).catch((cause: unknown) => {
       for (const { log } of changes) this.#unsaved.add(log);
-      throw new CheckpointNotKept(`the checkpoints can't be stored: ${messageOf(cause)}`, {
+      throw new CheckpointNotStored(`the checkpoints can't be stored: ${messageOf(cause)}`, {
         cause,
       });
     });
@@ -195,7 +198,7 @@ export class LogGuard {
     return diverged;
   }
 
-  /** What is known of a log outside the database. Its earlier states are in the order of their sizes. */
+  /** Returns what is known about a log outside the database, with its earlier states ordered by size. */
   #known(log: string, note: string | undefined, others: number): { guarded: Guarded; earlier: TreeHead[] } {
     if (note === undefined) return { guarded: this.#unsigned(log, others), earlier: [] };
     const kept = checkpointIn(note, this.#store.placeOf(log));

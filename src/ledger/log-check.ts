@@ -1,4 +1,4 @@
-/** Checks a whole log from its entries alone: their form, numbers, times and payloads, and the root that they lead to. Pure. */
+/** Verifies a whole log from its entries: their format, numbers, times and payloads, and the resulting root. Pure. */
 import type { Checkpoint } from './checkpoint.ts';
 import { entryProblem, malformedLeafField } from './entry-form.ts';
 import { entryLeaf, type Entry } from './entry.ts';
@@ -18,7 +18,7 @@ export class LogCheck {
   #tree: GrowingTree = EMPTY_TREE;
   #time = '';
 
-  /** @param checkpoints of this log, in any order; the log has to start with each of them */
+  /** @param checkpoints checkpoints of this log in any order, each of which must be a prefix of it */
   constructor(checkpoints: readonly Checkpoint[]) {
     this.#checkpoints = checkpoints;
     this.signedSize = Math.max(0, ...checkpoints.map(({ size }) => size));
@@ -31,7 +31,7 @@ export class LogCheck {
 
   /** Adds the next entries in their order. They come from outside, so they may be anything. */
   add(entries: readonly Entry[]): void {
-    // A part ends where a checkpoint is.
+    // The entries are split at each checkpoint's size, so that the root can be compared there.
     const ends = this.#checkpoints
       .map(({ size }) => size - this.size)
       .filter((end) => end > 0 && end < entries.length);
@@ -45,7 +45,7 @@ export class LogCheck {
     }
   }
 
-  /** To be called once every entry was added. */
+  /** Must be called after the last entry was added. */
   finish(): void {
     if (this.signedSize > this.size)
       this.note(`it has ${this.size} entries, and had ${this.signedSize} when its checkpoint was signed`);
@@ -67,7 +67,7 @@ export class LogCheck {
     // Any hash can stand in for a malformed entry, so that the later ones keep their positions.
     if (problem !== undefined && malformedLeafField(entry) !== undefined) return EMPTY_ROOT;
     const { seq, time, payload } = entry;
-    if (seq !== expected) this.note(`entry ${seq} stands where ${expected} should`);
+    if (seq !== expected) this.note(`entry ${seq} is at position ${expected}`);
     if (time <= this.#time) this.note(`entry ${seq} is not later than the one before it`);
     this.#time = time;
     if (payload === null) this.erased += 1;

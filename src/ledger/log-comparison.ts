@@ -1,4 +1,4 @@
-/** Proves that one state of a log continues another. The hashes that the database supplies are checked, never believed. */
+/** Proves that one state of a log extends another. Hashes from the database are verified, never trusted. */
 import { LogIncomplete, rootOfHead, type LogHead, type LogReader } from './log-reader.ts';
 import { isConsistent } from './merkle/check-proof.ts';
 import { isWellFormed, treeRoot, type GrowingTree } from './merkle/growing-tree.ts';
@@ -18,7 +18,7 @@ export interface Comparison {
 /** `changed` is a log that is intact in itself and has another history. In a `damaged` one the tables contradict each other. */
 export type Verdict = 'continues' | 'changed' | 'damaged';
 
-/** Compares a log in the database with its earlier states, of which it has to start with each. */
+/** Checks that a log in the database extends each of its earlier states. */
 export async function compareLog(
   log: string,
   head: LogHead | undefined,
@@ -49,7 +49,10 @@ async function startsWith(
   return true;
 }
 
-/** The root of the first `size` leaves of a tree, or undefined when the database can't prove one. @throws LogIncomplete */
+/**
+ * Returns the root of a tree's first `size` leaves, or undefined if the database cannot prove one.
+ * @throws LogIncomplete
+ */
 export async function rootWithin(
   tree: GrowingTree,
   size: number,

@@ -1,4 +1,7 @@
-/** Reads logs, whoever writes them. Every read is a snapshot, so what it sees of a log is a beginning of it, and stays one. */
+/**
+ * Reads logs from the database, in any process. Every read is a snapshot, so it sees a prefix of the log that never
+ * changes.
+ */
 import { createPool, type Pool, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../database/connection-url.ts';
 import { BEFORE_ERASURE } from '../database/erasure.ts';
@@ -21,15 +24,15 @@ import { entryTable, headTable, itemTable, nodeTable } from './table-names.ts';
 
 const CONNECTIONS = 4;
 const WAITING = 1_000;
-/** A server that does not answer for so long counts as away; ms. */
+/** The query timeout, after which the server counts as unavailable, in ms. */
 const READ_TIMEOUT = 10_000;
-/** So many entries tell how long the others are, and so long is a page at most, about. */
+/** The number of entries sampled to estimate payload sizes, and the approximate size limit of a page. */
 const FEW = 100;
 const PAGE_CHARACTERS = 4_000_000;
 /** How many hashes are read at once for a proof. */
 const TILE = 2 ** STORED_LEVELS;
 
-/** What a server that Holdfast does not run may answer to `BEFORE_ERASURE`. */
+/** The errors with which an external server may reject `BEFORE_ERASURE`. */
 const NOT_ALLOWED = new Set([
   'ER_SP_DOES_NOT_EXIST',
   'ER_PROCACCESS_DENIED_ERROR',
@@ -37,7 +40,7 @@ const NOT_ALLOWED = new Set([
   'ER_SPECIFIC_ACCESS_DENIED_ERROR',
 ]);
 
-/** A row beyond the head is not part of the log, whoever has inserted it. */
+/** Rows beyond the head are not part of the log, however they got there. */
 const SIZE = `SELECT size FROM ${headTable} WHERE log = ?`;
 
 const columns = 'e.seq, e.time, i.entry_key, i.payload, e.salt, e.payload_hash';
@@ -45,12 +48,12 @@ const columns = 'e.seq, e.time, i.entry_key, i.payload, e.salt, e.payload_hash';
 export interface LogHead {
   readonly log: string;
   readonly size: number;
-  /** Of the last entry. */
+  /** The time of the last entry. */
   readonly time: string;
   readonly tree: GrowingTree;
 }
 
-/** Entries or hashes are missing that the size of the log calls for. */
+/** Entries or hashes that the log's size implies are missing. */
 export class LogIncomplete extends LogChanged {}
 
 export class LogReader {
@@ -63,7 +66,7 @@ export class LogReader {
       connectionLimit: CONNECTIONS,
       queueLimit: WAITING,
     });
-    // It is carried out before whatever the connection was made for.
+    // This runs before the query that the connection was opened for.
     this.#pool.pool.on('connection', (connection) => {
       connection.query(SYNCED_READS, (error) => {
         if (error !== null && !isWithoutGalera(error)) connection.destroy();
@@ -72,7 +75,7 @@ export class LogReader {
     this.#synced = new SyncedReads(this.#pool);
   }
 
-  /** Whoever has committed entries says how far the log is, so that nobody need make sure of it. */
+  /** Records what this process has committed, so that reads up to there need no extra sync. */
   noteCommitted(reach: Reach): void {
     this.#synced.note(reach);
   }
@@ -108,7 +111,7 @@ export class LogReader {
     return row?.['is_same'] === 1;
   }
 
-  /** At most `most` entries from `from` on, in their order. */
+  /** Returns up to `most` entries in order, starting at `from`. */
   async entries(log: string, from: number, most: number): Promise<Entry[]> {
     const rows = await this.#synced.rows({
       sql: `SELECT ${columns} FROM ${entryTable} e STRAIGHT_JOIN ${itemTable} i ON i.id = e.item
@@ -119,7 +122,7 @@ export class LogReader {
     return rows.map(entryOf);
   }
 
-  /** Like `entries`, but fewer when they are long: only an empty page is the last one. */
+  /** Like `entries`, but returns fewer if they are large. Only an empty page marks the end. */
   async page(log: string, from: number, most: number): Promise<Entry[]> {
     const first = await this.entries(log, from, Math.min(most, FEW));
     const characters = first.reduce((sum, { payload }) => sum + (payload?.length ?? 0), 0);
@@ -128,7 +131,7 @@ export class LogReader {
     return [...first, ...(await this.entries(log, from + FEW, most - FEW))];
   }
 
-  /** Undefined while nobody has numbered it. */
+  /** Returns undefined until the entry is numbered. */
   async receipt(log: string, key: string): Promise<Receipt | undefined> {
     const [row] = await this.#synced.rows({
       sql: `SELECT ${columns} FROM ${itemTable} i JOIN ${entryTable} e ON e.item = i.id
@@ -157,12 +160,15 @@ export class LogReader {
       });
       return true;
     } finally {
-      // Its session logs in another way now.
+      // The session's binary log settings were changed, so the connection must not return to the pool.
       connection.destroy();
     }
   }
 
-  /** For proofs about one moment; it keeps what it has read. @param tree of the log's head, whose edge need not be read then */
+  /**
+   * Returns a proof maker that caches what it reads, so it is for one request only.
+   * @param tree the head's tree, whose frontier then need not be read
+   */
   proofs(log: string, tree = EMPTY_TREE): ProofMaker {
     const tiles = new Map<string, Promise<Buffer[]>>();
     return new ProofMaker(async (level, position) => {
@@ -182,8 +188,8 @@ export class LogReader {
   }
 
   /**
-   * Computes the last entries of a log anew, about `most` of them. @returns whether they are those that its tree was made
-   * from, with the payloads that they had
+   * Recomputes about `most` of a log's latest entries.
+   * @returns whether they and their payloads match the stored tree
    */
   async isSound(log: string, size: number, most: number): Promise<boolean> {
     const blocks = Math.floor(size / TILE);
@@ -192,7 +198,7 @@ export class LogReader {
     for (let block = first; block <= blocks; block += 1) {
       const entries = await this.entries(log, block * TILE + 1, TILE);
       if (!entries.every(hasItsPayload)) return false;
-      // The last one is not complete: it has no node of its own, and roots are computed from its entries.
+      // The last block is incomplete, so it has no stored node. Roots are computed from its entries.
       if (block === blocks) continue;
       const stored = await proofs.root((block + 1) * TILE, block * TILE);
       if (!folded(entries.map(entryLeaf)).equals(stored)) return false;
@@ -200,7 +206,7 @@ export class LogReader {
     return true;
   }
 
-  /** The hashes of a level, as many as a tile has or as there are. */
+  /** Returns up to one tile of a level's hashes. */
   async #tile(log: string, level: number, tile: number): Promise<Buffer[]> {
     const first = tile * TILE;
     if (level === 0) return this.#leaves(log, first + 1);
@@ -211,7 +217,7 @@ export class LogReader {
     return rows.map((row) => row['hash'] as Buffer);
   }
 
-  /** Without the payloads, which may be long. */
+  /** Returns one tile of leaves, without reading the payloads, which may be large. */
   async #leaves(log: string, from: number): Promise<Buffer[]> {
     const rows = await this.#rows(
       `SELECT e.seq, e.time, i.entry_key, e.payload_hash FROM ${entryTable} e STRAIGHT_JOIN ${itemTable} i ON i.id = e.item
@@ -231,7 +237,7 @@ export function receiptOf(log: string, { seq, time, key, hash }: Entry): Receipt
   return { log, seq, time, key, hash };
 }
 
-/** What a head says of its log, without a look at the entries. */
+/** Returns the root according to the head alone. */
 export function rootOfHead({ tree }: LogHead): Buffer {
   return treeRoot(tree);
 }
@@ -252,7 +258,7 @@ function numberedOf(row: RowDataPacket): Omit<Entry, 'payload' | 'salt'> {
   };
 }
 
-/** The root over a power of two of hashes. */
+/** Returns the root of a list of hashes whose length is a power of two. */
 function folded(hashes: readonly Buffer[]): Buffer {
   let level = hashes;
   while (level.length > 1)

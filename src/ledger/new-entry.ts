@@ -2,7 +2,7 @@
 import { MOST_KEY_CHARACTERS, MOST_PAYLOAD_BYTES } from './limits.ts';
 
 export interface NewEntry {
-  /** Names the entry in its log for ever. */
+  /** The idempotency key, which identifies the entry in its log permanently. */
   readonly key: string;
   readonly payload: string;
 }
@@ -23,7 +23,7 @@ export function parseNewEntry(value: unknown): NewEntry | Rejection {
   if (bytes <= MOST_PAYLOAD_BYTES) return { key, payload };
   return {
     status: 413,
-    error: `payload: it has ${bytes} bytes, and at most ${MOST_PAYLOAD_BYTES} are taken`,
+    error: `payload: it has ${bytes} bytes, and the limit is ${MOST_PAYLOAD_BYTES}`,
   };
 }
 

@@ -1,7 +1,9 @@
 /**
- * Makes the ledger's tables where they are missing. `queued` marks what an application has submitted and nobody has numbered:
- * a column with an index, since a trigger could not be made by every account. Row 1 of the sequencers is the one who works; row 2 is
- * what readers commit to have everything synced.
+ * Creates the ledger's tables.
+ *
+ * `queued` flags rows that an application has inserted and that are not yet numbered. It is an indexed column, because
+ * not every account could create a trigger. Row 1 of the sequencer table is the lease, and readers update row 2 to
+ * force a sync.
  */
 import type { Connection } from 'mysql2/promise';
 import { MOST_KEY_CHARACTERS, MOST_LOG_CHARACTERS } from './limits.ts';
@@ -56,7 +58,7 @@ const statements: readonly string[] = [
   `INSERT IGNORE INTO ${sequencerTable} VALUES (1, 0, '', '', '2000-01-01')`,
 ];
 
-/** Changes nothing where they are. */
+/** Leaves existing tables unchanged. */
 export async function makeTables(connection: Connection): Promise<void> {
   for (const statement of statements) await connection.query(statement);
 }

@@ -1,20 +1,20 @@
 /**
- * Reads of which nothing can be lost any more. InnoDB shows a commit to others before it is on the disk: if the power went then,
- * somebody would have read an entry, or got a signed checkpoint with it, whose number goes to another one later. So whoever has
- * read something new commits a row too, and answers once that is on the disk, with everything before it.
+ * Reads that return only durable data. InnoDB makes a commit visible before it is on disk. After a power loss, a client
+ * could then hold an entry or a signed checkpoint whose number is reused. So a reader that sees something new commits a
+ * row of its own, which syncs everything before it, and only then responds.
  */
 import type { Pool, PoolConnection, RowDataPacket } from 'mysql2/promise';
 import { sequencerTable } from './table-names.ts';
 
-/** A server that does not answer for so long counts as away; ms. */
+/** The query timeout, after which the server counts as unavailable, in ms. */
 const READ_TIMEOUT = 10_000;
 
-/** Beside the sequencer's own row, which it need not wait for. */
+/** This updates row 2, so that it does not wait for the sequencer's lock on row 1. */
 const SYNC = `INSERT INTO ${sequencerTable} VALUES (2, 1, '', '', '2000-01-01') ON DUPLICATE KEY UPDATE epoch = epoch + 1`;
-/** With a binary log, or on a Galera cluster, a commit is safe before anybody sees it. */
+/** With a binary log or with Galera, a commit is durable before it is visible. */
 const IS_SAFE = "SHOW VARIABLES WHERE Variable_name IN ('log_bin', 'wsrep_on') AND Value = 'ON'";
 
-/** How far a log is by what was read of it. */
+/** The size of a log according to a read. */
 export interface Reach {
   readonly log: string;
   readonly size: number;
@@ -28,7 +28,7 @@ export interface SyncedRead {
 
 export class SyncedReads {
   readonly #pool: Pool;
-  /** By log; grows only. */
+  /** The durable size of each log, which only increases. */
   readonly #synced = new Map<string, number>();
   #isSafe: boolean | undefined;
 
@@ -36,7 +36,7 @@ export class SyncedReads {
     this.#pool = pool;
   }
 
-  /** What is known to be on the disk need not be synced again. */
+  /** Records a size that is known to be durable, and so needs no sync. */
   note({ log, size }: Reach): void {
     if (this.#isNew({ log, size })) this.#synced.set(log, size);
   }
@@ -46,7 +46,7 @@ export class SyncedReads {
   }
 
   async rows({ sql, values, reach }: SyncedRead): Promise<RowDataPacket[]> {
-    // On one connection: a server that has started again in between may have lost what was read.
+    // The read and the sync share a connection, because a server restart in between could have lost what was read.
     const connection = await this.#pool.getConnection();
     try {
       const [rows] = await connection.query<RowDataPacket[]>({ sql, values, timeout: READ_TIMEOUT });
@@ -56,7 +56,7 @@ export class SyncedReads {
       connection.release();
       return rows;
     } catch (error) {
-      // It may still be busy with what has taken too long.
+      // The connection may still be running the query that timed out.
       connection.destroy();
       throw error;
     }

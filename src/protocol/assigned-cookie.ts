@@ -1,10 +1,10 @@
 /**
- * The lines by which HAProxy gives a cookie to a browser that has none.
+ * The HAProxy rules that assign a cookie to a browser without one.
  *
- * A page often sends several requests at once, and each would get a cookie of its own. So the response with the page
- * reserves a value in a second cookie, which all of those requests carry, and the first of them to be answered removes it.
- * That response must not set the real cookie: the browser may have one that it did not send for the page (another `Path`,
- * `SameSite=Strict`), and a session would be overwritten or doubled.
+ * A page often sends several requests in parallel, and each would get its own cookie. So the response with the page
+ * reserves a value in a second cookie. All of those requests carry it, and the first response removes it. The page's
+ * response must not set the real cookie: the browser may have one that it did not send for the page (another `Path`, or
+ * `SameSite=Strict`), which would be overwritten or duplicated.
  */
 
 const ASSIGNED = 'var(txn.assigned)';
@@ -12,27 +12,27 @@ const IS_ASSIGNED = `{ ${ASSIGNED} -m found }`;
 const ATTRIBUTES = 'Path=/; HttpOnly; SameSite=Lax';
 const UUID = '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}';
 
-/** Whether a cookie of this name only reserves a value, and names no session. */
+/** Whether a cookie with this name only reserves a value, and identifies no session. */
 export function isReservation(cookie: string): boolean {
   return /^(?:__\w+-)?holdfast\..+\.next$/.test(cookie);
 }
 
 /**
- * The name neither begins nor ends like the cookie's, which careless readers look for. A prefix such as `__Host-` stays in
- * front, so that it protects both.
+ * Returns the reservation cookie's name. It neither begins nor ends with the real name, because sloppy parsers would
+ * match that. A prefix such as `__Host-` stays in front, so that it protects both.
  */
 function reservationOf(cookie: string): string {
   return `${cookie.replace(/^(?:__(?:Host|Secure)-)?/i, '$&holdfast.')}.next`;
 }
 
-/** A pattern for the name, which has only letters, digits, `-`, `_` and `.`. */
+/** Returns a regular expression for a name that contains only letters, digits, `-`, `_` and `.`. */
 export function plain(name: string): string {
   return name.replaceAll('.', '[.]');
 }
 
 /**
- * For the service that the cookie routes to. The value has 122 random bits, and the service sees it at once as if the
- * browser had sent it. It lives as long as the browser; a shared cache must not keep it.
+ * Returns the rules for the service that the cookie routes to. The value has 122 random bits, and the service sees it
+ * as if the browser had sent it. It is a session cookie, and shared caches must not store it.
  */
 export function assignLines(cookie: string): string[] {
   const withoutEmpty = String.raw`req.fhdr(cookie),regsub("(^|;)( *${plain(cookie)} *= *(\"\" *)?(;|$))+",";",g)`;
@@ -53,8 +53,8 @@ export function assignLines(cookie: string): string[] {
 }
 
 /**
- * For every other service, since any of them may serve the page. Nothing is added to a page's files, which arrive in
- * parallel, or to a response that a shared cache may reuse, which would give many browsers one session.
+ * Returns the rules for every other service, since any of them may serve the page. They skip a page's assets, which
+ * load in parallel, and responses that a shared cache may reuse, which would give many browsers one session.
  */
 export function reserveLines(cookies: readonly string[]): string[] {
   if (cookies.length === 0) return [];
@@ -64,7 +64,7 @@ export function reserveLines(cookies: readonly string[]): string[] {
     'acl is_page req.fhdr_cnt(sec-fetch-dest) eq 0',
     ...cookies.flatMap((cookie, at) => {
       const reserves = `{ var(${variable(at)}) -m found }`;
-      // The worker that has taken over after a reload may have answered this request.
+      // After a reload, the new worker may already have handled this request.
       const isReserved = `{ res.cook(${reservationOf(cookie)}) -m found }`;
       return [
         `http-request set-var(${variable(at)}) uuid() if !${hasValue(cookie)} { method GET } is_page !${hasReservation(cookie)}`,
@@ -79,7 +79,7 @@ export function reserveLines(cookies: readonly string[]): string[] {
   ];
 }
 
-/** Each is a condition for a response that is a file, or that a shared cache may reuse. */
+/** Each condition matches a response that is an asset, or that a shared cache may reuse. */
 const NO_RESERVATION = [
   "{ res.fhdr(content-type) -m reg -i '^(image|font|audio|video)/|css|javascript' }",
   "{ res.hdr(cache-control) -m reg -i '^(s-maxage|max-age)=0*[1-9]' } !{ res.hdr(cache-control) -m beg -i private no-store }",

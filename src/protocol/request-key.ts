@@ -1,6 +1,6 @@
 /**
- * The user that a request is of. Router and instance have to find the same slot, so it is that of the very bytes that the
- * router hashes; how they are found is written down once for both, in `user-key.ts`.
+ * Finds a request's user and slot in an instance. It must hash exactly the bytes that the router hashes, so both use
+ * the rules in `user-key.ts`.
  */
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
@@ -26,12 +26,12 @@ export function parseKeySource(text: string): UserKey {
   );
 }
 
-/** What `parseKeySource` reads, from what names a user. */
+/** Formats a key as the text that `parseKeySource` reads. */
 export function keySource(key: UserKey): string {
   return `${key.kind}:${key.kind === 'path' ? key.segment : key.name}`;
 }
 
-/** Undefined when the request names no user; `invalid` when its bytes are not UTF-8. */
+/** Returns undefined if the request has no user key, and `invalid` if the key is not UTF-8. */
 export function requestKey(source: UserKey, request: IncomingMessage): RequestKey | 'invalid' | undefined {
   const bytes = userKeyOf(source, request);
   if (bytes === undefined || bytes.length === 0) return undefined;

@@ -1,10 +1,10 @@
-/** What the environment tells an instance that hands its sessions over. Pure. */
+/** The environment variables of an instance with handoff. Pure. */
 import type { Service } from '../app/model.ts';
 import { keySource } from './request-key.ts';
 
 /**
- * The order is part of the digest of a service's template, so another order would replace every instance.
- * @param drainMs how long the instance may take to hand its sessions over after SIGTERM
+ * The order is part of the service's revision hash, so changing it would replace every instance.
+ * @param drainMs how long the instance may take to hand off its sessions after SIGTERM
  */
 export function sessionVariables(
   { key, idle }: NonNullable<Service['stateful']>,

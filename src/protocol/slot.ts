@@ -3,7 +3,7 @@ import { xxh32 } from './xxh32.ts';
 
 export const SLOTS = 65_537;
 
-/** The slot of a key, of a text from its UTF-8 bytes. */
+/** Returns a key's slot. A string is hashed as UTF-8. */
 export function slotOf(key: string | Uint8Array): number {
   return xxh32(typeof key === 'string' ? Buffer.from(key, 'utf8') : key) % SLOTS;
 }

@@ -1,27 +1,27 @@
 /**
- * A table written down as what it changes in earlier ones, so that a step costs what it changes and not what there is: a
- * slot's term tells since when it is as it is. Slots that follow each other and say the same are one entry.
+ * Encodes a table as a delta against earlier ones, so that a handoff step costs only what it changes. A slot's term
+ * shows when it last changed. Consecutive slots with equal values share one entry.
  */
 import { decodeMembers, encodeMembers, refused, type EncodedMembers } from './table-form.ts';
 import { NOBODY, type Member, type ToldTable } from './told-table.ts';
 
-/** First slot, how many, owner, second owner, term, since of the owner, since of the second owner. */
+/** The first slot, the count, the owner, the backup owner, the term, and the two members' `since`. */
 type Stretch = readonly [number, number, number, number, number, number, number];
 const NUMBERS = 7;
 
 export interface EncodedChanges extends EncodedMembers {
-  /** For whoever knows the table of this epoch, or a later one. */
+  /** The delta applies to the table of this epoch or a later one. */
   readonly after: number;
   readonly changes: readonly Stretch[];
 }
 
-/** What has changed after an epoch; undefined when that is more than `most` entries. */
+/** Returns the changes since epoch `after`, or undefined if they need more than `most` entries. */
 export function encodeChanges(table: ToldTable, after: number, most: number): EncodedChanges | undefined {
   const changes = stretchesAfter(table, after, most);
   return changes.length > most ? undefined : { ...encodeMembers(table), after, changes };
 }
 
-/** See `writeSlots`. */
+/** This loop is a function of its own, for the reason given at `writeSlots`. */
 function stretchesAfter(table: ToldTable, after: number, most: number): Stretch[] {
   const { terms } = table;
   const found: Stretch[] = [];
@@ -59,8 +59,8 @@ export function isChanges(value: unknown): value is Pick<EncodedChanges, 'change
 }
 
 /**
- * The table that these changes lead to; undefined when they are for whoever knows a later one than `known`.
- * @throws OperationError when `value` is not in the form of `EncodedChanges`
+ * Applies a delta. Returns undefined if `known` is not a valid base for it.
+ * @throws OperationError if `value` is not an `EncodedChanges`
  */
 export function applyChanges(known: ToldTable | undefined, value: unknown): ToldTable | undefined {
   const head = decodeMembers(value);
@@ -82,10 +82,10 @@ export function applyChanges(known: ToldTable | undefined, value: unknown): Told
   return table;
 }
 
-/** The place of an instance that a table does not name any more. */
+/** The index for an instance that the new table no longer names. */
 const UNNAMED = NOBODY - 1;
 
-/** By place in the table before, the one in this table; undefined when all have kept theirs. */
+/** Maps the previous table's member indexes to this table's. Returns undefined if none has changed. */
 function placesIn(members: readonly Member[], before: readonly Member[]): Uint16Array | undefined {
   const isSame = before.every(({ incarnation }, place) => members[place]?.incarnation === incarnation);
   if (isSame) return undefined;
@@ -109,7 +109,7 @@ function renumber(numbers: Uint16Array, places: Uint16Array): void {
 
 function change(table: ToldTable, value: unknown): void {
   if (!isStretch(value, table))
-    throw refused('a change is not seven numbers of slots and instances there are');
+    throw refused('a change must be seven numbers that refer to existing slots and instances');
   const [slot, count, owner, second, term, ownerSince, secondSince] = value;
   const end = slot + count;
   table.owners.fill(owner, slot, end);

@@ -1,6 +1,6 @@
 /**
- * A table written down whole, as docs/session-handoff.md has it. That and reading it takes some ms, for which users may wait: what
- * changes often is told by `table-changes.ts`.
+ * Encodes a full table as docs/session-handoff.md specifies. Encoding and decoding take several ms while users may be
+ * waiting, so frequent changes use the deltas in `table-changes.ts`.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
 import { OperationError } from '../base/errors.ts';
@@ -9,17 +9,17 @@ import { NOBODY, type Member, type ToldTable } from './told-table.ts';
 
 const BYTES_PER_SLOT = 16;
 
-/** What a table says of the instances. */
+/** The part of an encoded table that lists the instances. */
 export interface EncodedMembers {
   readonly service: string;
   readonly epoch: number;
-  /** The keys of `instances`, for readers whose objects keep no order. */
+  /** The keys of `instances`, for languages with unordered maps. */
   readonly order?: readonly string[];
   readonly instances: Readonly<Record<string, Omit<Member, 'id'>>>;
   readonly gone: readonly string[];
 }
 
-/** A table in JSON: `slots` is base64 of deflated (RFC 1950) bytes, 16 for each slot. */
+/** A table as JSON. `slots` is base64 of zlib-compressed (RFC 1950) data, with 16 bytes per slot. */
 export interface EncodedToldTable extends EncodedMembers {
   readonly slots: string;
 }
@@ -41,9 +41,9 @@ export function encodeToldTable(table: ToldTable): EncodedToldTable {
 }
 
 /**
- * As all loops over all slots it is a function of its own, with everything in constants of its own: V8 gives up what it has
- * optimised where it comes to code behind the loop, and looks for what is imported or in an object in every step. That is
- * five times as slow, and users wait for it.
+ * Like every loop over all slots, this is a function of its own that uses only local constants. V8 deoptimises when it
+ * reaches code after such a loop, and reloads imports and properties in every iteration. That is five times slower,
+ * while users wait.
  */
 function writeSlots(bytes: DataView, { owners, seconds, terms, ownerSince, secondSince }: ToldTable): void {
   const size = BYTES_PER_SLOT;
@@ -57,7 +57,7 @@ function writeSlots(bytes: DataView, { owners, seconds, terms, ownerSince, secon
   }
 }
 
-/** @throws OperationError when `value` is not a table in the form of `EncodedToldTable` */
+/** @throws OperationError if `value` is not an `EncodedHandoffTable` */
 export function decodeToldTable(value: unknown): ToldTable {
   const head = decodeMembers(value);
   const { slots: text } = value as Partial<EncodedToldTable>;
@@ -74,7 +74,10 @@ export function decodeToldTable(value: unknown): ToldTable {
   return { ...head, ...arrays };
 }
 
-/** What any form of a table says of the instances. @throws OperationError */
+/**
+ * Decodes the instances of a full or delta table.
+ * @throws OperationError
+ */
 export function decodeMembers(value: unknown): Pick<ToldTable, 'service' | 'epoch' | 'members' | 'gone'> {
   if (!isEncoded(value)) throw refused('service, epoch, instances and gone are needed');
   const { service, epoch, gone } = value;
@@ -84,7 +87,7 @@ export function decodeMembers(value: unknown): Pick<ToldTable, 'service' | 'epoc
 
 type SlotArrays = Pick<ToldTable, 'owners' | 'seconds' | 'terms' | 'ownerSince' | 'secondSince'>;
 
-/** See `writeSlots`. */
+/** This loop is a function of its own, for the reason given at `writeSlots`. */
 function readSlots(
   slots: DataView,
   { owners, seconds, terms, ownerSince, secondSince }: SlotArrays,
@@ -141,7 +144,7 @@ function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** What is said of something that is no table. */
+/** Returns the error for an invalid table. */
 export function refused(what: string, cause?: unknown): OperationError {
   return new OperationError(`This is not a table: ${what}`, { cause });
 }

@@ -1,39 +1,38 @@
 /**
- * The table as an instance is told it: for each slot who owns it, who has the copy, and since when. Instances are
- * told apart by incarnation, a random name that a process gives itself: one that restarted has forgotten its
- * sessions and is another instance, whatever its id. A table is never changed in place.
+ * The table that instances receive: each slot's owner and backup owner, and since when. Instances are identified by run
+ * id (`incarnation`), because a restarted process has lost its sessions even if it keeps its id. A table is immutable.
  */
 
-/** In place of an index: no instance. */
+/** The member index that means no instance. */
 export const NOBODY = 0xffff;
-/** An instance that a table names. */
+/** An instance in a table. */
 export interface Member {
   readonly id: string;
   readonly incarnation: string;
-  /** Where it speaks the hand-over protocol, `http://HOST:PORT`. */
+  /** The URL of its handoff API, as `http://HOST:PORT`. */
   readonly url: string;
-  /** Where it serves users, `http://HOST:PORT`. */
+  /** The URL at which it serves users, as `http://HOST:PORT`. */
   readonly http: string;
 }
 
 export interface ToldTable {
   readonly service: string;
-  /** Grows with every change; at least 1. */
+  /** The table's version, which starts at 1 and increases with every change. */
   readonly epoch: number;
   readonly members: readonly Member[];
-  /** Incarnations that are known to have ended. */
+  /** The run ids that are known to have exited. */
   readonly gone: ReadonlySet<string>;
-  /** By slot: index into `members`, or `NOBODY`. */
+  /** Each slot's owner, as an index into `members` or `NOBODY`. `seconds` has the backup owners. */
   readonly owners: Uint16Array;
   readonly seconds: Uint16Array;
-  /** By slot: the epoch in which owner or second owner last changed. */
+  /** For each slot, the epoch in which its owner or backup owner last changed. */
   readonly terms: Uint32Array;
-  /** By slot: the epoch from which on the owner has been owner or second owner without a break; 0 for nobody. */
+  /** For each slot, the epoch since which its owner has been a member without a break, or 0 if it has no owner. */
   readonly ownerSince: Uint32Array;
   readonly secondSince: Uint32Array;
 }
 
-/** What a table says about one slot. */
+/** One slot's row of a table. */
 export interface Seat {
   readonly owner: Member | undefined;
   readonly second: Member | undefined;
@@ -52,7 +51,10 @@ export function seatOf(table: ToldTable, slot: number): Seat {
   };
 }
 
-/** The epoch from which on an instance is a member of the slot without a break; undefined if it is none. */
+/**
+ * Returns the epoch since which an instance has been a member of the slot without a break, or undefined if it is not
+ * one.
+ */
 export function memberSince(seat: Seat, incarnation: string): number | undefined {
   if (seat.owner?.incarnation === incarnation) return seat.ownerSince;
   return seat.second?.incarnation === incarnation ? seat.secondSince : undefined;

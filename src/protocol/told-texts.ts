@@ -1,16 +1,16 @@
-/** A table in the two forms in which it is told, each made when it is first needed, since that takes a while. */
+/** A table's full and delta encodings. Each is computed on first use, because that is slow. */
 import { encodeChanges } from './table-changes.ts';
 import { encodeToldTable } from './table-form.ts';
 import type { ToldTable } from './told-table.ts';
 
-/** Changes are told for whoever has missed fewer tables than this. */
+/** A delta works for an instance that has missed fewer tables than this. */
 const RECENT_TABLES = 8;
-/** With more entries the whole table is as short. */
+/** With more entries, the full table is no larger. */
 const MOST_CHANGES = 2_048;
 
 /**
- * Whether the answer to changes says all that there is to say: they were taken, or something newer is known. With any other
- * the whole table is to be told; nobody has to understand changes.
+ * Whether the response to a delta is final, because it was accepted or a newer table is known. Any other response calls
+ * for the full table, which makes delta support optional.
  */
 export function isAboutEpoch(status: number | undefined): boolean {
   return status === 200 || status === 409;
@@ -25,7 +25,7 @@ export class ToldTexts {
     this.#table = table;
   }
 
-  /** Makes what is told first. */
+  /** Computes the encoding that will be sent first. */
   prepare(): void {
     if (this.changes === undefined) this.#whole = this.whole;
   }
@@ -34,7 +34,7 @@ export class ToldTexts {
     return (this.#whole ??= JSON.stringify(encodeToldTable(this.#table)));
   }
 
-  /** What has changed of late; undefined when that is not less than the whole. */
+  /** The recent changes, or undefined if they would not be smaller than the full table. */
   get changes(): string | undefined {
     this.#changes ??= { text: this.#changesText() };
     return this.#changes.text;

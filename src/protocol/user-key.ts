@@ -1,24 +1,23 @@
 /**
- * What names the user of a request, told twice: as lines for HAProxy, and for a request in Node. Both find the
- * same bytes, or both find none and the router answers 400.
+ * Extracts a request's user key in two ways: as HAProxy rules, and in Node. Both find the same bytes, or both find none
+ * and the router responds with 400.
  *
- * A request that could name two users to two readers names none: what is repeated, empty or ambiguous
- * (the parameter's name in another spelling, `.` and `..` in a path, a slash in disguise before the segment's
- * end) is refused. Percent-encoding is taken away, so that two spellings of one user are one user; a
- * header is taken as it is, since headers know no encoding.
+ * A key that two parsers could read differently is rejected: one that is repeated or empty, a parameter name in another
+ * spelling, `.` or `..` in a path, or an encoded slash before the segment's end. Percent-encoding is decoded, so that
+ * two spellings are one user. Headers have no encoding, and are used verbatim.
  */
 import type { UserKey } from '../app/model.ts';
 import { assignLines, plain } from './assigned-cookie.ts';
 
-/** How a backend finds the user of a request. */
+/** The HAProxy rules with which a backend finds a request's user. */
 export interface KeyLines {
-  /** Lines of the backend, before all that use the key. */
+  /** The backend's lines that must come before any use of the key. */
   readonly rules: readonly string[];
-  /** A sample expression without spaces: the bytes of the key. */
+  /** A sample expression, without spaces, for the key's bytes. */
   readonly key: string;
-  /** Conditions that all hold when the request names a user. */
+  /** The conditions that all hold if the request has a valid key. */
   readonly condition: string;
-  /** Why a request names no user: the first whose condition holds is the cause, and the last has none. */
+  /** The reasons for rejecting a request. The first whose condition holds applies, and the last has no condition. */
   readonly refusals: readonly Refusal[];
 }
 
@@ -27,36 +26,36 @@ export interface Refusal {
   readonly condition?: string;
 }
 
-/** The part of Node's `IncomingMessage` that can name a user. */
+/** The part of Node's `IncomingMessage` that can contain a user key. */
 export interface KeyedRequest {
   readonly url?: string | undefined;
-  /** Names and values in turns, one character a byte. */
+  /** Alternating names and values, with one character per byte. */
   readonly rawHeaders: readonly string[];
 }
 
-/** A key inside a text, by regular expressions that mean the same to HAProxy and Node. */
+/** How to find a key in some text, with regular expressions that mean the same in HAProxy and Node. */
 interface Place {
-  /** HAProxy's name for the text. */
+  /** HAProxy's sample fetch for the text. */
   readonly text: string;
-  /** Matches a text that has the key, whose second group it is, still encoded. */
+  /** Matches a text that contains the key. The second group is the key, still encoded. */
   readonly is: string;
-  /** Matches a text that is refused nevertheless. */
+  /** Matches a text that is rejected even so. */
   readonly not: string;
-  /** HAProxy's expression for the key, still encoded; of a text that is not refused. */
+  /** HAProxy's expression for the encoded key of an accepted text. */
   readonly value: string;
-  /** What to say if `not` matches, and if `is` does not. */
+  /** The messages for when `not` matches, and for when `is` does not. */
   readonly causes: { readonly not: string; readonly is: string };
   /** Whether `+` is a space, as in forms. */
   readonly isForm: boolean;
 }
 
-/** The variable that holds the user, where the user is not named by a header. */
+/** The HAProxy variable that holds any key other than a header. */
 const USER = 'var(txn.user)';
 
-/** The lines for a backend whose users are named by `key`; names are as the schema has them. */
+/** Returns the rules for a backend. The key's name must have passed the schema. */
 export function keyLines(key: UserKey): KeyLines {
   if (key.kind === 'header') {
-    // The whole header: `req.hdr` would cut it at commas.
+    // `req.fhdr` returns the whole header, whereas `req.hdr` would split it at commas.
     const value = `req.fhdr(${key.name})`;
     const condition = `{ req.fhdr_cnt(${key.name}) eq 1 } { ${value},length gt 0 }`;
     const refusals = [
@@ -70,7 +69,7 @@ export function keyLines(key: UserKey): KeyLines {
   const [matches, isRefused] = [`{ ${text} -m reg '${is}' }`, `{ ${text} -m reg '${not}' }`];
   const found = `${matches} !${isRefused}`;
   const named = {
-    // A copy: in `use-server`, HAProxy 2.6 finds no server by a hash of the variable itself.
+    // `concat()` makes a copy, because in `use-server` HAProxy 2.6 finds no server by a hash of the variable itself.
     key: `${USER},concat()`,
     condition: `{ ${USER},length gt 0 }`,
   };
@@ -81,7 +80,7 @@ export function keyLines(key: UserKey): KeyLines {
       rules: [
         ...(key.assign ? assignLines(key.name) : []),
         `http-request set-var(txn.user) '${value}' if { req.fhdr_cnt(cookie) eq 1 } ${found}`,
-        // Where the decoding fails, the variable keeps its value.
+        // If decoding fails, the variable keeps its value.
         `http-request set-var(txn.user) ${USER},url_dec`,
       ],
       refusals: [
@@ -102,8 +101,8 @@ export function keyLines(key: UserKey): KeyLines {
 }
 
 /**
- * HAProxy's expressions for the key that a response gives to the user by setting the cookie. The first that has a value
- * counts. `res.cook` would end the value at a comma.
+ * Returns HAProxy's expressions for the key that a response sets as a cookie. The first that has a value applies.
+ * `res.cook` is not used, because it would end the value at a comma.
  */
 export function keysSetBy(cookie: string): string[] {
   const line = String.raw`([^\n]*\n)*`;
@@ -111,7 +110,7 @@ export function keysSetBy(cookie: string): string[] {
   return [`${value},url_dec`, value];
 }
 
-/** What a request must have, in words for whoever sent one without. */
+/** Describes the required key, for the response to a request without one. */
 export function keyNeeded(key: UserKey): string {
   switch (key.kind) {
     case 'header':
@@ -129,8 +128,8 @@ export function keyNeeded(key: UserKey): string {
 }
 
 /**
- * The bytes that name the user of `request`; undefined when it names none. The router has refused such a
- * request, unless it came another way.
+ * Returns the bytes of a request's user key, or undefined if it has none. The router rejects such requests, so they can
+ * only arrive directly.
  */
 export function userKeyOf(key: UserKey, request: KeyedRequest): Buffer | undefined {
   if (key.kind === 'header') {
@@ -147,7 +146,7 @@ export function userKeyOf(key: UserKey, request: KeyedRequest): Buffer | undefin
 
 const UNQUOTE = String.raw`regsub("^\"(.*)\"$","\1")`;
 
-/** Quotes around a value are no part of it. Not every framework percent-encodes, so a bare `%` is taken as it is. */
+/** Strips surrounding quotes. A bare `%` is kept, because not every framework percent-encodes. */
 function cookieKey(value: string): Buffer | undefined {
   const bare = value.replace(/^"(.*)"$/, '$1');
   return bare === '' ? undefined : (decoded(bare, false) ?? Buffer.from(bare, 'latin1'));
@@ -165,8 +164,8 @@ function placeOf(key: Exclude<UserKey, { kind: 'header' }>): Place {
 }
 
 /**
- * As RFC 6265 has it, where HAProxy's own `req.cook` goes by RFC 2965 and loses a cookie that stands behind
- * a comma or a quote. The value is all up to the next `;`, as a browser stores it.
+ * Follows RFC 6265: the value extends to the next `;`, as a browser stores it. HAProxy's `req.cook` follows RFC 2965,
+ * and loses a cookie that comes after a comma or a quote.
  */
 function cookiePlace(cookie: string): Place {
   const name = ` *${plain(cookie)} *=`;
@@ -184,8 +183,8 @@ function cookiePlace(cookie: string): Place {
 }
 
 /**
- * As the URL Standard has it, where HAProxy's own `url_param` ends a parameter at `;` and `?` too. Some readers
- * do so at `;`: what that would change is refused.
+ * Follows the URL Standard, whereas HAProxy's `url_param` also ends a parameter at `;` and `?`. Some parsers split at
+ * `;`, so a query for which that matters is rejected.
  */
 function queryPlace(parameter: string): Place {
   const name = anySpelling(parameter);
@@ -203,8 +202,8 @@ function queryPlace(parameter: string): Place {
 }
 
 /**
- * None of the segments up to the key may be empty, or have a slash in disguise. Nothing behind it may lead
- * back to before it: to a URL parser a backslash is a slash.
+ * No segment up to the key may be empty or contain an encoded slash. Nothing after it may lead back up the path, and
+ * URL parsers treat a backslash as a slash.
  */
 function pathPlace(segment: number): Place {
   const dots = '/([.]|%2[Ee]){1,2}(/|$)';
@@ -222,7 +221,7 @@ function pathPlace(segment: number): Place {
   };
 }
 
-/** A pattern for the name with any of its characters percent-encoded. */
+/** Returns a pattern that matches the name with any of its characters percent-encoded. */
 function anySpelling(name: string): string {
   return Array.from(name, (character) => {
     const [high = '', low = ''] = Buffer.from(character).toString('hex');
@@ -231,7 +230,7 @@ function anySpelling(name: string): string {
   }).join('');
 }
 
-/** The text that the key is part of, as HAProxy has it; undefined when there is none, or more than one. */
+/** Returns the text that contains the key, as HAProxy sees it, or undefined unless there is exactly one. */
 function textOf(key: UserKey, request: KeyedRequest): string | undefined {
   if (key.kind === 'cookie') {
     const cookies = headers(request, 'cookie');
@@ -245,7 +244,7 @@ function headers({ rawHeaders }: KeyedRequest, name: string): string[] {
   return rawHeaders.filter((_, at) => at % 2 === 1 && rawHeaders[at - 1]?.toLowerCase() === name);
 }
 
-/** As HAProxy's `url_dec`; undefined where an encoding is broken. */
+/** Decodes like HAProxy's `url_dec`. Returns undefined for invalid percent-encoding. */
 function decoded(encoded: string, isForm: boolean): Buffer | undefined {
   const spaced = isForm ? encoded.replaceAll('+', ' ') : encoded;
   if (/%(?![0-9A-Fa-f]{2})/.test(spaced)) return undefined;

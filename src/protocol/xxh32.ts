@@ -1,6 +1,6 @@
 /**
- * XXH32 with seed 0, as HAProxy's `xxh32` converter computes it. Router and control plane hash every
- * key by themselves and must agree on every byte string.
+ * XXH32 with seed 0, matching HAProxy's `xxh32` converter. The router and the instances hash keys independently, and
+ * must agree on every byte string.
  * Source: xxHash fast digest algorithm, chapter "XXH32 Algorithm Description" (xxhash_spec.md).
  */
 const PRIME_1 = 0x9e3779b1;
@@ -35,7 +35,7 @@ function foldStripes(view: DataView, end: number): number {
   return (rotateLeft(first, 1) + rotateLeft(second, 7) + rotateLeft(third, 12) + rotateLeft(fourth, 18)) | 0;
 }
 
-/** The 32-bit hash of `bytes`, as an unsigned number. */
+/** Returns the hash of `bytes` as an unsigned 32-bit number. */
 export function xxh32(bytes: Uint8Array): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const stripesEnd = bytes.length - (bytes.length % STRIPE_BYTES);

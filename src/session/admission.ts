@@ -1,31 +1,31 @@
-/** What a keeper is asked and what it answers. */
+/** The argument and result types of `SessionKeeper`. */
 import type { Member } from '../protocol/told-table.ts';
 
-/** What is to be done with a request of a slot. */
+/** What to do with a request for a slot. */
 export type Admission =
   | { readonly to: 'run' | 'wait' | 'nobody' }
   | { readonly to: 'forward'; readonly owner: Member };
 
-/** Whether an answer may go out; `wait`: not now, and perhaps later. */
+/** Whether a response may be sent. `wait` means not now, but possibly later. */
 export type MayAnswer = 'yes' | 'wait' | 'no';
 
-/** A request that runs. */
+/** A running request. `stint` identifies the period of ownership in which it began. */
 export interface Run {
   readonly slot: number;
   readonly stint: number;
 }
 
-/** What has happened since it was asked last. */
+/** The write tickets that were resolved since the last call of `takeNews`. */
 export interface News {
-  /** Tickets whose writes are acknowledged. */
+  /** The tickets of acknowledged writes. */
   readonly settled: readonly number[];
-  /** Tickets of writes of which nobody here will know what has become. */
+  /** The tickets of writes whose outcome this instance will never learn. */
   readonly lost: readonly number[];
 }
 
-/** What a write does, and who waits for it. */
+/** A session write, with the ticket on which its caller waits. */
 export interface SessionWrite {
-  /** The value as JSON text; undefined ends the session. */
+  /** The value as JSON text, or undefined to delete the session. */
   readonly text: string | undefined;
   readonly formatVersion: number;
   readonly ticket: number;

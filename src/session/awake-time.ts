@@ -1,9 +1,9 @@
 /**
- * The time in which this process has run. Whoever waits for something waits so long by this clock: what has come while the
- * process got no processor could not be read, and nobody is to be told that it did not come.
+ * A clock that advances only while this process is running. Timeouts use it, because a descheduled process cannot read
+ * responses, and must not conclude that none arrived.
  */
 
-/** Between two ticks more than this is a standstill, in ms. */
+/** Any time beyond this between two ticks counts as a pause, in ms. */
 const TICK_AT_MOST_MS = 200;
 
 export class AwakeTime {
@@ -11,18 +11,18 @@ export class AwakeTime {
   #awake = 0;
   #tickedAt: number;
 
-  /** @param now ms of a clock that never goes back */
+  /** @param now a monotonic clock, in ms */
   constructor(now: () => number) {
     this.#now = now;
     this.#tickedAt = now();
   }
 
-  /** ms; as long as there are ticks it goes as fast as the clock. */
+  /** Returns the time in ms, which keeps pace with the real clock as long as ticks arrive. */
   now(): number {
     return this.#awake + Math.min(this.#now() - this.#tickedAt, TICK_AT_MOST_MS);
   }
 
-  /** A tick: to be called far more often than the longest time that is no standstill. */
+  /** Records a tick. It must be called much more often than every `TICK_AT_MOST_MS`. */
   passed(): void {
     this.#awake = this.now();
     this.#tickedAt = this.#now();

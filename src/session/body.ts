@@ -1,26 +1,29 @@
-/** Bodies of the protocol's requests, bounded, and read as they come. */
+/** Reads the protocol's request bodies as streams, with a size limit. */
 import type { IncomingMessage } from 'node:http';
 import { StringDecoder } from 'node:string_decoder';
 import { OperationError } from '../base/errors.ts';
 
-/** The most that one import may have. */
+/** The size limit of one request body. */
 export const BODY_BYTES = 64 * 1024 * 1024;
 
-/** More than may be sent at once. */
+/** A body exceeds `BODY_BYTES`. */
 export class TooMuchError extends OperationError {
   constructor() {
     super(`The body has more than ${BODY_BYTES} bytes`);
   }
 }
 
-/** @throws TooMuchError */
+/** @throws BodyTooLargeError */
 export async function readText(request: IncomingMessage): Promise<string> {
   let text = '';
   for await (const piece of pieces(request)) text += piece;
   return text;
 }
 
-/** The lines, each parsed. @throws TooMuchError, or OperationError when a line is not JSON */
+/**
+ * Yields each line of an NDJSON body.
+ * @throws BodyTooLargeError, or OperationError if a line is not JSON
+ */
 export async function* jsonLines(request: IncomingMessage): AsyncGenerator {
   let rest = '';
   for await (const piece of pieces(request)) {

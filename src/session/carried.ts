@@ -1,45 +1,50 @@
-/** What instances send each other about sessions, apart from how it is written down. */
+/** The messages that instances exchange about sessions. `wire.ts` has their encoding. */
 
-/** A session on its way. */
+/** A session in transit. */
 export interface CarriedSession {
   readonly slot: number;
   readonly key: string;
   /** The value as JSON text. */
   readonly text: string;
-  /** The version of the application's own format of the value. */
+  /** The version of the application's value format. */
   readonly formatVersion: number;
-  /** ms since its last use: clocks of two instances need not agree. */
+  /** The time since its last use, in ms. It is relative, because instances' clocks need not agree. */
   readonly unused: number;
 }
 
 export type CopyEntry =
   | { readonly type: 'session'; readonly term: number; readonly session: CarriedSession }
   | { readonly type: 'deleted'; readonly term: number; readonly slot: number; readonly key: string }
-  /** What follows for these slots, up to `complete`, is everything that they have. */
+  /** The entries between `whole` and `complete` are a full copy of these slots. */
   | { readonly type: 'whole' | 'complete'; readonly term: number; readonly slots: readonly number[] };
 
-/** From an owner to a second owner. */
+/** A replication message from an owner to a backup owner. */
 export interface Copy {
-  /** Incarnation of the owner. */
+  /** The owner's run id. */
   readonly from: string;
-  /** Grows with every copy of this owner. */
+  /** A number that increases with every copy from this owner. */
   readonly sequence: number;
-  /** The epoch of the table that the owner knows. */
+  /** The epoch of the owner's table. */
   readonly epoch: number;
   readonly entries: readonly CopyEntry[];
 }
 
 export interface CopyAnswer {
-  /** The epoch of the table that the second owner knows. */
+  /** The epoch of the backup owner's table. */
   readonly epoch: number;
-  /** Slots whose entries were not kept, with the term that the second owner knows; the same term: it lacks the whole. */
+  /**
+   * The rejected slots, with the term that the backup owner knows. If that is the sender's term, it needs a full copy.
+   */
   readonly refused: ReadonlyMap<number, number>;
 }
 
-/** From an owner to the instance that is to have the slots under the table `epoch`, which is not published yet. */
+/**
+ * Sessions that an owner sends to the instance which will have the slots in table `epoch`. That table is not yet
+ * published.
+ */
 export interface Import {
   readonly epoch: number;
-  /** Incarnation of the owner. */
+  /** The owner's run id. */
   readonly from: string;
   readonly slots: readonly number[];
   readonly sessions: readonly CarriedSession[];

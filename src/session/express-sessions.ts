@@ -1,13 +1,13 @@
 /**
- * `holdfast/express-session`: a store for express-session whose sessions are handed over and survive the death of an
- * instance. The sessions of a browser lie together under the key that the router knows it by.
+ * `holdfast/express-session`: a store for express-session whose sessions are handed off and survive a crash. All
+ * sessions of one browser are stored together under its routing key.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { Store, type SessionData } from 'express-session';
 import { sessionsFromEnvironment, type Sessions } from './sessions.ts';
 
-/** Those of one browser, by their ids. */
+/** The sessions of one browser, by session id. */
 type Kept = Readonly<Record<string, SessionData>>;
 
 type Callback<Value = void> = (error?: unknown, value?: Value) => void;
@@ -17,8 +17,8 @@ export class HoldfastStore extends Store {
   readonly #user = new AsyncLocalStorage<string>();
 
   /**
-   * Listens where Holdfast says, in place of `app.listen(...)`, and ends in order at SIGTERM: once others have all sessions.
-   * Each request runs only where and while its session may be used.
+   * Replaces `app.listen(...)`. It listens on HOST and PORT, and runs each request only where and when its session is
+   * available. On SIGTERM it closes once other instances have all sessions.
    */
   listen(app: RequestListener): Server {
     const serve = this.#sessions.serve((request, response, session) => {
@@ -56,13 +56,13 @@ export class HoldfastStore extends Store {
     );
   }
 
-  /** A session that is read stays; only one that ends at a certain time has to be told of a later one. */
+  /** Reading a session already keeps it alive, so only one with a fixed expiry needs an update. */
   override touch(id: string, session: SessionData, callback?: Callback): void {
     if (session.cookie.expires) this.set(id, session, callback);
     else callback?.();
   }
 
-  /** A request without a user is a question of Holdfast's own, such as whether this instance is ready: it has no session. */
+  /** A request without a user key, such as a readiness probe, has no session. */
   #change(change: (kept: Kept) => Kept, callback: Callback = () => undefined): void {
     const user = this.#user.getStore();
     const changed =

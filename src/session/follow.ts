@@ -1,7 +1,8 @@
 /**
- * What becomes of an instance's hold on a slot when a table is told. Nothing but the table decides: it says since when
- * the instance has been a member, and so whether what it has is still everything. A table may be about every slot, and
- * users wait until it is followed: hence little is made for a slot of which nobody waits for anything.
+ * Updates an instance's state for one slot when a new table arrives. The table alone decides: its `since` shows whether
+ * the instance has been a member without a break, and so whether its data is still complete.
+ *
+ * A table can change every slot while users wait, so the common case allocates as little as possible.
  */
 import { newHold, NO_TICKETS, takeTickets, unsend, type Hold, type Sessions } from './hold.ts';
 import { memberSince, type Member, type Seat } from '../protocol/told-table.ts';
@@ -13,17 +14,19 @@ export interface Imported {
 
 export interface Change {
   readonly slot: number;
-  /** Incarnation of this instance. */
+  /** This instance's run id. */
   readonly self: string;
   readonly seat: Seat;
-  /** What was imported for this slot under the seat's term, or when this instance became a member. */
+  /** The import for this slot under the new term, or under the epoch in which this instance became a member. */
   readonly imported: Imported | undefined;
-  /** The next stint, if one begins. */
+  /** The id for a new period of ownership, if one begins. */
   readonly stint: number;
   readonly servesFrom: ServesFrom;
 }
 
-/** From when on an instance may serve a slot: after a hand-over, after it took over from an owner, or without any session. */
+/**
+ * The earliest times at which an instance may serve a slot: after a handoff, after a takeover, or without any sessions.
+ */
 export interface ServesFrom {
   readonly imported: number;
   readonly takenOver: (from: Member) => number;
@@ -32,9 +35,9 @@ export interface ServesFrom {
 
 export interface Followed {
   readonly hold: Hold | undefined;
-  /** Tickets of writes that are acknowledged now. */
+  /** The tickets of writes that are now acknowledged. */
   readonly settled: readonly number[];
-  /** Tickets of writes of which nobody here will know what has become. */
+  /** The tickets of writes whose outcome this instance will never learn. */
   readonly lost: readonly number[];
 }
 

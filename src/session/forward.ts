@@ -1,26 +1,26 @@
-/** Passes a request on to the slot's owner as it comes, one hop at most. Who passes it on has not run it. */
+/** Streams a request to the slot's owner. An instance that forwards a request has not run it. */
 import { request as send, type Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { socketHost } from '../base/host-and-port.ts';
 import type { QuietPeers } from './quiet-peers.ts';
 import { answerPlainly, refuseUpgrade } from './unavailable.ts';
 
-/** On what was forwarded: the epoch of the table by which it was. Counts with the token beside it only. */
+/** The header with the epoch of the table by which a request was forwarded. It counts only together with the token. */
 export const FORWARDED = 'holdfast-forwarded';
 export const AUTHORIZATION = 'authorization-holdfast';
-/** A connection on which nothing happens for longer is given up. */
+/** The idle timeout of a forwarding connection. */
 const SILENCE_MS = 120_000;
-const OF_THE_CONNECTION = new Set(['connection', 'keep-alive', 'proxy-connection', FORWARDED, AUTHORIZATION]);
-/** An owner that takes no connection for so long is not there. */
+const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'proxy-connection', FORWARDED, AUTHORIZATION]);
+/** An owner that does not accept a connection within this time is unreachable. */
 const CONNECT_MS = 1000;
-/** Nothing has reached the owner, so that it is safe to try again. */
+/** The errors after which nothing has reached the owner, so that a retry is safe. */
 const UNSENT = new Set(['ECONNREFUSED', 'EHOSTUNREACH', 'ENETUNREACH', 'ENOTFOUND']);
 
-/** To run them twice does no harm. */
+/** The methods that are safe to run twice. */
 const READS = new Set(['GET', 'HEAD']);
 
 export interface Forwarding {
-  /** Where the owner serves users. */
+  /** The URL at which the owner serves users. */
   readonly http: string;
   readonly epoch: number;
   readonly token: string;
@@ -29,8 +29,8 @@ export interface Forwarding {
 }
 
 /**
- * @param unreached called instead of an answer when the owner cannot be reached, or has not answered what only reads: nothing
- * of the request is used up
+ * @param unreached called instead of responding if the owner is unreachable, or did not respond to a bodiless read; the
+ * request can then be sent again
  */
 export function forward(
   request: IncomingMessage,
@@ -52,7 +52,10 @@ export function forward(
       else sent.end();
     };
     if (!socket.connecting) return begin();
-    const late = setTimeout(() => sent.destroy(new Error('the owner takes no connection')), CONNECT_MS);
+    const late = setTimeout(
+      () => sent.destroy(new Error('the connection to the owner timed out')),
+      CONNECT_MS,
+    );
     socket.once('connect', begin);
     for (const over of ['connect', 'close']) socket.once(over, () => clearTimeout(late));
   });
@@ -94,7 +97,7 @@ function carriesBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0;
 }
 
-/** What comes with an upgrade. */
+/** The arguments of an `upgrade` event. */
 export interface Upgraded {
   readonly socket: Duplex;
   readonly head: Buffer;
@@ -137,14 +140,14 @@ function open(
     setHost: false,
     timeout: SILENCE_MS,
   }).once('timeout', function (this: ReturnType<typeof send>) {
-    this.destroy(new Error('nothing was heard for too long'));
+    this.destroy(new Error('the connection was idle for too long'));
   });
   peers.watch(http, sent);
   return sent;
 }
 
 function endToEnd(rawHeaders: readonly string[]): string[] {
-  return rawHeaders.filter((_, at) => !OF_THE_CONNECTION.has(rawHeaders[at - (at % 2)]?.toLowerCase() ?? ''));
+  return rawHeaders.filter((_, at) => !HOP_BY_HOP.has(rawHeaders[at - (at % 2)]?.toLowerCase() ?? ''));
 }
 
 function pairs(rawHeaders: readonly string[]): string[] {

@@ -1,6 +1,6 @@
 /**
- * The one line in a server: every request of a user runs at the owner of the user's slot and nowhere else, waits while
- * the slot is frozen, and its answer goes out only while this instance may give it.
+ * The middleware around a service's handler. It runs a user's request only on the slot's owner, holds it while the slot
+ * is frozen, and lets the response out only while this instance has the serving lease.
  */
 import { Agent, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -14,7 +14,7 @@ import { requestKey, type RequestKey } from '../protocol/request-key.ts';
 import { answerPlainly, answerUnavailable, refuseUpgrade, SessionUnavailableError } from './unavailable.ts';
 import type { Turned } from './waiting-room.ts';
 
-/** Status "Service Restart" of WebSocket (RFC 6455, close frame; registered as 1012), unmasked as from a server. */
+/** An unmasked WebSocket close frame (RFC 6455) with status 1012, "Service Restart". */
 const CLOSE_1012 = Buffer.from([0x88, 0x02, 0x03, 0xf4]);
 
 export interface GuardOptions {
@@ -24,7 +24,7 @@ export interface GuardOptions {
   readonly formatVersion: number;
 }
 
-/** Where a request is to go. */
+/** Where a request goes once it no longer has to wait. */
 type Way = Exclude<Admission, { to: 'wait' }>;
 
 export class Guard {
@@ -38,12 +38,12 @@ export class Guard {
     this.#options = options;
   }
 
-  /** Requests that run. */
+  /** The number of running requests. */
   get running(): number {
     return this.#running;
   }
 
-  /** When a request came last; ms of the instance's clock. */
+  /** When the last user request arrived, in ms on the instance's clock. */
   get lastAt(): number {
     return this.#lastAt;
   }
@@ -53,7 +53,7 @@ export class Guard {
     this.#peers.close();
   }
 
-  /** @param run called at once when the request is to run here, with its user if it names one */
+  /** @param run called when the request may run here, with its user if it has one */
   request(
     request: IncomingMessage,
     response: ServerResponse,
@@ -96,14 +96,14 @@ export class Guard {
       });
   }
 
-  /** Undefined: to wait. */
+  /** Returns undefined if the request must wait. */
   #way({ slot }: RequestKey, request: IncomingMessage): Way | undefined {
     const { keeper } = this.#options.instance;
     const admission = keeper.admit(slot, now());
     if (admission.to === 'wait') return undefined;
     if (admission.to === 'run') return admission;
     const forwarded = this.#forwardedUnder(request) ?? 0;
-    // Each hop knows a newer table than the one before, so that there is an end to it.
+    // Each hop must have a newer table than the last, so forwarding terminates.
     if (keeper.epoch > forwarded) return admission;
     return keeper.epoch === forwarded ? { to: 'nobody' } : undefined;
   }
@@ -120,13 +120,13 @@ export class Guard {
     if (way === 'late') return answerUnavailable(response, 'The session is being moved. Try again.');
     if (way === 'full') return answerUnavailable(response, 'Too many requests are waiting. Try again.');
     if (way.to === 'nobody')
-      return answerUnavailable(response, 'Nobody has this session just now. Try again.');
+      return answerUnavailable(response, 'No instance owns this session right now. Try again.');
     if (way.to !== 'forward') return this.#run(visit);
     const to = this.#forwarding(way.owner.http);
     forward(request, response, to, () => this.#goLater(visit, to.epoch));
   }
 
-  /** Nobody was there by the table of this epoch: the next one says who is. */
+  /** Retries with the next table, after the owner in table `epoch` was unreachable. */
   #goLater(visit: Visit, epoch: number): void {
     const { request, response, user } = visit;
     const { keeper, waiting } = this.#options.instance;
@@ -180,7 +180,7 @@ export class Guard {
     return (await waiting.until(begun.slot, attempt)) === 'yes' ? 'yes' : 'no';
   }
 
-  /** Counts the request until the function that is returned is called. */
+  /** Counts the request as running until the returned function is called. */
   #counted(run: Run): () => void {
     let isOver = false;
     this.#running += 1;
@@ -211,7 +211,7 @@ interface Visit {
   readonly run: (user: string | undefined) => unknown;
 }
 
-/** A handler that lets the store's own failure through is answered for; any other failure is its own. */
+/** Turns an uncaught `SessionUnavailableError` into a 503, and rethrows any other error. */
 function fail(response: ServerResponse, error: unknown): void {
   if (!(error instanceof SessionUnavailableError)) throw error;
   answerUnavailable(response, error.message);

@@ -1,13 +1,13 @@
 /**
- * Slots on their way: frozen and sent at the old owner, imported at the other. Whether they have moved is said by a table
- * only; until one comes of the epoch that the hand-over was for, or a later one, everything stays as it is.
+ * Tracks handoffs in progress: slots that are frozen and exported on the old owner, and imported on the target. Only a
+ * table decides whether they have moved, so nothing changes until one arrives with at least the handoff's epoch.
  */
 import type { CarriedSession, Import } from './carried.ts';
 import type { Imported } from './follow.ts';
 import { arrived, carried, isQuiet, type Hold, type Session, type Sessions } from './hold.ts';
 import { memberSince, type Seat } from '../protocol/told-table.ts';
 
-/** Who is to have a slot (its incarnation), and as what. */
+/** The run id of a handoff's target, and its future role. */
 export interface Recipient {
   readonly to: string;
   readonly as: 'owner' | 'second';
@@ -19,13 +19,13 @@ export class HandOvers {
   readonly #frozen = new Set<number>();
   readonly #imports = new Map<number, Imported>();
 
-  /** @param owned the hold on a slot that this instance owns */
+  /** @param owned returns a slot's state if this instance owns it */
   constructor(self: string, owned: (slot: number) => Hold | undefined) {
     this.#self = self;
     this.#owned = owned;
   }
 
-  /** Freezes those of these slots that this instance owns and may serve; gives them. */
+  /** Freezes and returns those of `slots` that this instance owns and may serve. */
   freeze(epoch: number, slots: readonly number[], now: number): number[] {
     return slots.filter((slot) => {
       const hold = this.#owned(slot);
@@ -36,7 +36,7 @@ export class HandOvers {
     });
   }
 
-  /** The slots that let nobody in, and the greatest epoch that one of them waits for; 0 without any. */
+  /** Returns the frozen slots, and the highest epoch that any of them waits for, or 0. */
   frozen(): { readonly frozen: number[]; readonly frozenFor: number } {
     const frozen = [...this.#frozen];
     const epochs = frozen.map((slot) => this.#owned(slot)?.frozenFor ?? 0);
@@ -48,7 +48,7 @@ export class HandOvers {
     if (hold === undefined) return false;
     const isSecond = hold.second?.incarnation === to;
     if (as === 'second') return !isSecond;
-    // It may miss the very table of the import, and then has to have everything by itself.
+    // A target that is the backup owner may miss the import's table, so its own replica must be complete.
     return isQuiet(hold) && (!isSecond || hold.isCopied);
   }
 
@@ -61,7 +61,7 @@ export class HandOvers {
     }
   }
 
-  /** @param slots ready ones; those that are not frozen for this epoch are left out */
+  /** @param slots slots that are ready; any that are not frozen for this epoch are skipped */
   export(epoch: number, slots: readonly number[], { to, now }: { to: string; now: number }): Import {
     const given: number[] = [];
     const sessions: CarriedSession[] = [];
@@ -87,7 +87,10 @@ export class HandOvers {
     }
   }
 
-  /** The table under which the import was made may have been missed; since when this instance is a member tells of it. */
+  /**
+   * Returns the import that applies to a slot. If the instance missed the import's own table, its `since` still
+   * identifies it.
+   */
   importedFor(slot: number, seat: Seat): Imported | undefined {
     const imported = this.#imports.get(slot);
     if (imported === undefined) return undefined;
@@ -95,7 +98,7 @@ export class HandOvers {
     return counts ? imported : undefined;
   }
 
-  /** A table has come: what was to be decided by it or an earlier one is. */
+  /** Ends the handoffs up to `epoch`, because a table with that epoch has arrived. */
   decided(epoch: number): void {
     for (const slot of this.#frozen) this.#thaw(slot, epoch);
     for (const [slot, imported] of this.#imports) if (imported.epoch <= epoch) this.#imports.delete(slot);

@@ -1,7 +1,7 @@
 /**
- * An answer that goes out only while its instance may give it. It is asked before the head and before each part: a handler
- * that slept through its right waits with its answer until the right has come again. If it has not, the answer is 503,
- * or the connection ends when the head has gone out already.
+ * Holds back a response unless the instance has the serving lease. The lease is checked before the headers and before
+ * each chunk. If it has expired, the response waits for its renewal. Otherwise it becomes a 503, or the connection is
+ * closed if the headers were already sent.
  */
 import type { ServerResponse } from 'node:http';
 import type { MayAnswer } from './admission.ts';
@@ -9,17 +9,17 @@ import { answerUnavailable } from './unavailable.ts';
 
 export interface AnswerGate {
   readonly mayAnswer: () => MayAnswer;
-  /** Resolves when it need not wait any more, or has waited for too long, which is a no. */
+  /** Resolves when the wait is over. A timeout counts as `no`. */
   readonly decided: () => Promise<'yes' | 'no'>;
-  /** The head of a stream of server-sent events is about to go out. */
+  /** Called just before the headers of a server-sent event stream are sent. */
   readonly onEventStream: () => void;
 }
 
-/** By properties of the answer's own: frameworks replace its prototype. */
+/** Overrides the response's methods with own properties, because frameworks replace its prototype. */
 export function holdAnswer(response: ServerResponse, gate: AnswerGate): void {
   const inner = methodsOf(response);
   const held = new HeldCalls(response, gate, () => {
-    // The refusal itself goes the ordinary way; whatever the handler still writes goes nowhere.
+    // The 503 uses the original methods, and anything that the handler still writes is discarded.
     Object.assign(response, inner);
     answerUnavailable(response, 'The session has moved. Try again.');
     Object.assign(response, SILENT);
@@ -46,14 +46,14 @@ export function holdAnswer(response: ServerResponse, gate: AnswerGate): void {
   };
 }
 
-/** Calls of an answer's methods: done at once, or later in the same order, or never. */
+/** Runs calls of a response's methods immediately, later in the same order, or never. */
 class HeldCalls {
   readonly #response: ServerResponse;
   readonly #gate: AnswerGate;
   readonly #refuse: () => void;
-  /** Undefined while nothing waits. */
+  /** The deferred calls, or undefined while none is deferred. */
   #waiting: (() => unknown)[] | undefined;
-  /** A method that is let through calls others. */
+  /** Set during a permitted call, because the response's methods call each other. */
   #isInside = false;
 
   constructor(response: ServerResponse, gate: AnswerGate, refuse: () => void) {
@@ -62,7 +62,7 @@ class HeldCalls {
     this.#refuse = refuse;
   }
 
-  /** What the call gives; undefined when it is not done now. */
+  /** Returns the call's result, or undefined if it does not run now. */
   call<Result>(work: () => Result): Result | undefined {
     if (this.#isInside) return work();
     if (this.#waiting !== undefined) {
@@ -78,7 +78,7 @@ class HeldCalls {
 
   #wait(first: () => unknown): void {
     this.#waiting = [first];
-    // To whoever looks, an answer that waits has begun: nobody should begin another one.
+    // A held response must look started, so that the framework does not begin another one.
     if (!this.#response.headersSent)
       Object.defineProperty(this.#response, 'headersSent', { configurable: true, value: true });
     void this.#gate.decided().then((may) => this.#goOn(may));
@@ -93,11 +93,11 @@ class HeldCalls {
     try {
       for (const call of calls) this.#inside(call);
     } catch (error) {
-      // A misuse that would have been thrown in the handler, which has gone on: the answer can't be completed.
+      // This misuse would normally have thrown in the handler, which has moved on, so the response cannot be completed.
       if (!this.#response.writableEnded) this.#response.destroy(error instanceof Error ? error : undefined);
       return;
     }
-    // Who was told to wait with the next part goes on; if there is more to wait for, Node says so itself.
+    // A writer that got `false` from `write` may continue. Under real backpressure, Node emits `drain` itself.
     if (!this.#response.writableEnded && !this.#response.writableNeedDrain) this.#response.emit('drain');
   }
 

@@ -1,7 +1,6 @@
 /**
- * What an instance has of one slot. Whoever is a member of the slot, owner or second owner, has a hold. It is
- * current when it has every write that was ever acknowledged: a write needs all members, so a hold that was
- * current stays so for as long as the instance is a member without a break.
+ * The state that a member (owner or backup owner) has for one slot. It is current if it has every acknowledged write. A
+ * write needs all members, so current state stays current while the instance is a member without a break.
  */
 import type { Member } from '../protocol/told-table.ts';
 import type { CarriedSession } from './carried.ts';
@@ -10,61 +9,61 @@ export interface Session {
   /** The value as JSON text. */
   readonly text: string;
   readonly formatVersion: number;
-  /** The last use, ms by the instance's clock. */
+  /** The last use, in ms on the instance's clock. */
   used: number;
-  /** The last use that the second owner has been told of. */
+  /** The last use that was replicated to the backup owner. */
   told: number;
 }
 
 export type Sessions = Map<string, Session>;
 
-/** A session that the second owner does not have as it is. Tickets are of those who wait until it has. */
+/** A session change that the backup owner does not have yet, with the tickets of the callers waiting for it. */
 export interface Pending {
-  /** Not sent since it changed last. */
+  /** Whether the session has changed since it was last sent. */
   isDirty: boolean;
-  /** Wait for the next sending. */
+  /** The tickets that wait for the next copy. */
   tickets: number[];
-  /** Wait for the answer to the last sending. */
+  /** The tickets that wait for the response to the copy in flight. */
   sent: number[];
 }
 
 export interface Hold {
   readonly slot: number;
   role: 'owner' | 'second';
-  /** Another one for each time that the instance begins to own the slot. */
+  /** The id of the current period of ownership, which changes whenever the instance becomes the owner. */
   stint: number;
   term: number;
-  /** The epoch from which on the instance is a member without a break. */
+  /** The epoch since which the instance has been a member without a break. */
   since: number;
   owner: Member;
   second: Member | undefined;
-  /** Undefined while there are none, as in most slots. */
+  /** Undefined while there are no sessions, as in most slots. */
   sessions: Sessions | undefined;
   isCurrent: boolean;
 
-  /** As owner: the second owner has had the whole under this term. As second owner: has got it. */
+  /** Whether the backup owner has a full copy under this term. Both members track this. */
   isCopied: boolean;
   /**
-   * As owner: all that it has is acknowledged, or has a ticket in `pending`. Who took over after a crash may have what
-   * no other member has, and proves it by copying the whole; before that nobody may read it.
+   * On the owner: whether everything here is acknowledged or has a ticket in `pending`. After a takeover it may hold
+   * writes that no other member has, so reads wait until it has sent a full copy.
    */
   isProven: boolean;
-  /** As owner: serves nobody before, ms by the instance's clock. */
+  /** On the owner: the earliest time at which it may serve, in ms on the instance's clock. */
   servesFrom: number;
-  /** As owner: requests that run. */
+  /** On the owner: the number of running requests. */
   running: number;
-  /** By key; undefined while there is none. */
+  /** The unreplicated changes by key, or undefined if there are none. */
   pending: Map<string, Pending> | undefined;
-  /** As owner: lets nobody in until a table of this epoch or a later one comes; 0: not frozen. */
+  /** On the owner: the epoch of the table that will thaw the slot, or 0 if it is not frozen. */
   frozenFor: number;
-  /** As owner: has been sent to an instance (its incarnation) that is to have it under a coming table. */
+  /** On the owner: the coming table and the target's run id, once the slot has been exported. */
   exported: { readonly epoch: number; readonly to: string } | undefined;
 
-  /** As second owner: the whole as far as it has come. */
+  /** On the backup owner: the full copy that is being received. */
   staging: Sessions | undefined;
 }
 
-/** What is neither owned nor copied yet. */
+/** Returns the state of a slot that is not yet owned or replicated. */
 export function newHold(slot: number, owner: Member): Hold {
   return {
     slot,
@@ -87,7 +86,7 @@ export function newHold(slot: number, owner: Member): Hold {
   };
 }
 
-/** Notes that the second owner needs a session; `ticket` waits for it. */
+/** Marks a session for replication. `ticket` is resolved when the backup owner has it. */
 export function markDirty(hold: Hold, key: string, ticket?: number): void {
   hold.pending ??= new Map();
   const pending = hold.pending.get(key) ?? { isDirty: true, tickets: [], sent: [] };
@@ -96,20 +95,20 @@ export function markDirty(hold: Hold, key: string, ticket?: number): void {
   hold.pending.set(key, pending);
 }
 
-/** Whether nobody waits for the second owner to have this session. A mere use or end by idleness has no ticket. */
+/** Whether no caller is waiting for this session's replication. Uses and expiries have no ticket. */
 export function isSettled(pending: Pending | undefined): boolean {
   return pending === undefined || (pending.tickets.length === 0 && pending.sent.length === 0);
 }
 
-/** No request runs, and everything that was written is acknowledged. */
+/** Whether no request is running, and every write is acknowledged. */
 export function isQuiet(hold: Hold): boolean {
   return hold.running === 0 && [...(hold.pending?.values() ?? [])].every(isSettled);
 }
 
-/** Nobody waits: so it is with most slots. */
+/** A shared empty list, because most slots have no tickets. */
 export const NO_TICKETS: readonly number[] = [];
 
-/** Forgets who waits; gives their tickets. */
+/** Clears a slot's pending changes, and returns their tickets. */
 export function takeTickets(hold: Hold): readonly number[] {
   if (hold.pending === undefined) return NO_TICKETS;
   const tickets = [...hold.pending.values()].flatMap(({ sent, tickets }) => [...sent, ...tickets]);
@@ -117,7 +116,7 @@ export function takeTickets(hold: Hold): readonly number[] {
   return tickets;
 }
 
-/** What was sent counts as not sent: it went to nobody, or nobody knows where. */
+/** Marks a change as unsent, because its delivery failed or is in doubt. */
 export function unsend(pending: Pending): void {
   pending.isDirty = true;
   pending.tickets = [...pending.sent, ...pending.tickets];

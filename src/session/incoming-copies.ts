@@ -1,7 +1,7 @@
 /**
- * The second owner's side of the crash replica. It keeps an entry only if its table names the sender as the slot's owner
- * under the entry's very term, and a copy only if it is newer than any of the same sender: what comes late changes
- * nothing. With every answer it promises the sender not to take over for a while.
+ * The backup owner's side of replication. It accepts an entry only if its table names the sender as the slot's owner
+ * under the entry's term. It accepts a copy only if it is the sender's newest, so late messages change nothing. Every
+ * response grants the sender a serving lease.
  */
 import { arrived, type Hold, type Sessions } from './hold.ts';
 import type { Copy, CopyAnswer, CopyEntry } from './carried.ts';
@@ -11,12 +11,12 @@ import { PROMISE_MS } from './timing.ts';
 export class IncomingCopies {
   readonly #hold: (slot: number) => Hold | undefined;
   readonly #known: { readonly term: (slot: number) => number; readonly tally: Tally };
-  /** By owner: the last copy. */
+  /** The last sequence number from each owner. */
   readonly #sequences = new Map<string, number>();
-  /** By owner: ms of the clock until which this instance does not take over. */
+  /** For each owner, the time until which this instance has promised not to take over, in ms. */
   readonly #promises = new Map<string, number>();
 
-  /** @param known `term`: of a slot in the newest table that is known */
+  /** @param known `term` returns a slot's term in the newest table */
   constructor(
     hold: (slot: number) => Hold | undefined,
     known: { readonly term: (slot: number) => number; readonly tally: Tally },
@@ -25,18 +25,18 @@ export class IncomingCopies {
     this.#known = known;
   }
 
-  /** Until when this instance may not serve what `owner` owned; ms of the clock. */
+  /** Returns the time, in ms, until which this instance may not serve the slots of `owner`. */
   promisedUntil(owner: string): number {
     return this.#promises.get(owner) ?? -Infinity;
   }
 
-  /** Those that no table names any more have no term under which they could be heard. */
+  /** Forgets the senders that the table no longer names, because none of their entries can be accepted. */
   forgetAllBut(members: ReadonlySet<string>): void {
     for (const from of this.#sequences.keys()) if (!members.has(from)) this.#sequences.delete(from);
     for (const owner of this.#promises.keys()) if (!members.has(owner)) this.#promises.delete(owner);
   }
 
-  /** Keeps what may be kept; undefined when a newer copy of the same owner was here before. */
+  /** Applies the acceptable entries. Returns undefined if a newer copy from the same owner has already arrived. */
   take(copy: Copy, epoch: number, now: number): CopyAnswer | undefined {
     if (copy.sequence <= (this.#sequences.get(copy.from) ?? 0)) return undefined;
     this.#sequences.set(copy.from, copy.sequence);
@@ -67,7 +67,7 @@ export class IncomingCopies {
   }
 }
 
-/** The old sessions are kept until the whole has come: until then no write was acknowledged that they lack. */
+/** The old sessions are kept until the full copy is complete, because they have every write acknowledged so far. */
 function complete(hold: Hold, tally: Tally): boolean {
   if (hold.staging === undefined) return false;
   hold.sessions = hold.staging;

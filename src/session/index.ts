@@ -1,4 +1,4 @@
-/** What a service imports as `holdfast/session`. Nothing else of this folder is for services. */
+/** What a service imports as `holdfast/session`. Everything else in this folder is internal. */
 export {
   createSessions,
   sessionsFromEnvironment,

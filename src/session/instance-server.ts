@@ -1,4 +1,4 @@
-/** The interface of an instance for the controller and for other instances: a port of its own, never routed to users. */
+/** The handoff API for the controller and other instances. It has its own port, which the router never exposes. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { OperationError } from '../base/errors.ts';
@@ -7,24 +7,27 @@ import type { CarriedSession, CopyAnswer, Import } from './carried.ts';
 import { now, type HandOverRequest, type Instance } from './instance.ts';
 import { readCopy, readImport, type Addressed } from './wire.ts';
 
-/** Node's own 5 s end now and then in the moment in which a busy instance, or the controller, asks again. */
+/** With Node's default of 5 s, a connection sometimes closes just as a busy peer or the controller reuses it. */
 const KEEP_ALIVE_MS = 120_000;
 
 export interface InstanceServerOptions {
   readonly instance: Instance;
   readonly token: string;
   readonly formatVersion: number;
-  /** The session in the version of this instance. @throws OperationError when it cannot be */
+  /**
+   * Converts a session to this instance's format.
+   * @throws OperationError if that fails
+   */
   readonly upgrade: (session: CarriedSession) => CarriedSession;
 }
 
 interface Answer {
   readonly status: number;
-  /** A text is JSON already. */
+  /** A string is sent as it is, because it is already JSON. */
   readonly body: unknown;
 }
 
-/** What came of a table that was told. */
+/** The HTTP status for each outcome of receiving a table. */
 const TABLE_STATUS = { taken: 200, older: 409, unknown: 412 } as const;
 
 type Route = (request: IncomingMessage) => Promise<Answer>;
@@ -47,7 +50,7 @@ export function createInstanceServer(options: InstanceServerOptions): Server {
   return server;
 }
 
-/** Compares digests, so that the time tells nothing of the token. */
+/** Compares digests, so that the timing reveals nothing about the token. */
 export function tokenCheck(token: string): (request: IncomingMessage) => boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
   const wanted = digest(`Bearer ${token}`);
@@ -119,7 +122,7 @@ function copyAnswer({ epoch, refused }: CopyAnswer): object {
   return { epoch, refused: Object.fromEntries(refused) };
 }
 
-/** Something newer is known. */
+/** The response when this instance already knows something newer. */
 function stale(epoch: number): Answer {
   return { status: 409, body: { epoch } };
 }

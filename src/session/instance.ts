@@ -1,6 +1,6 @@
 /**
- * One instance at work: what the keeper decides, carried out with clock, timers and network. There is one timer for
- * everything; what is due is looked for again after each thing that happens.
+ * Runs the keeper's decisions with a real clock, timers and network. One timer drives everything, and waiters are
+ * rechecked after every event.
  */
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers';
@@ -20,17 +20,17 @@ import { ToldTexts } from '../protocol/told-texts.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 const TICK_MS = 50;
-/** Every slot is looked at once in so many ticks for sessions that were not used. */
+/** The number of ticks over which all slots are swept for idle sessions. */
 const SWEEP_TICKS = 200;
-/** Characters of sessions in one import, at most about; a single slot may have more. */
+/** The approximate size limit of one import, in characters. A single slot may exceed it. */
 const IMPORT_CHARACTERS = 4 * 1024 * 1024;
-/** No slot: who waits is not bound to one. */
+/** The slot number for a wait that is not tied to a slot. */
 const NO_SLOT = -1;
 
 export interface InstanceOptions {
   readonly id: string;
   readonly idleMs: number;
-  /** Without it, there are no others. */
+  /** Unset for a standalone instance. */
   readonly peers?: PeerClient;
 }
 
@@ -43,7 +43,7 @@ export interface HandOverRequest {
 
 export interface HandedOver {
   readonly epoch: number;
-  /** Those that were sent. */
+  /** The slots that the target has imported. */
   readonly slots: readonly number[];
   readonly sessions: number;
 }
@@ -58,9 +58,9 @@ export class Instance {
   readonly tickets = new Tickets(() => this.#awake.now());
   readonly #peers: PeerClient | undefined;
   readonly #timer: NodeJS.Timeout;
-  /** It was told to end, and waits for others to take over what it has. */
+  /** Whether it was told to stop, and is waiting for others to take over its slots. */
   isLeaving = false;
-  /** The newest table, to be passed on. */
+  /** The newest table, encoded for other instances. */
   #told: ToldTexts | undefined;
   #isDue = false;
 
@@ -73,14 +73,15 @@ export class Instance {
     if (peers === undefined) this.keeper.tell(tableOfOne({ id, incarnation: this.incarnation }), now());
   }
 
-  /** The newest table as it is told; undefined without one. */
+  /** The newest table in its encoded forms, or undefined before the first. */
   get told(): ToldTexts | undefined {
     return this.#told;
   }
 
   /**
-   * Takes a table as it was told. `older`: a newer one is known; `unknown`: these are changes of a table that is not.
-   * @throws OperationError when it is none
+   * Applies a full or delta table. Returns `older` if a newer one is known, and `unknown` for a delta whose base is
+   * not.
+   * @throws OperationError if the value is not a table
    */
   take(value: unknown): 'taken' | 'older' | 'unknown' {
     const { table, epoch } = this.keeper;
@@ -92,7 +93,7 @@ export class Instance {
     return 'taken';
   }
 
-  /** False when a newer one is known. */
+  /** Returns false if a newer table is known. */
   #tell(table: ToldTable): boolean {
     const before = this.keeper.epoch;
     const isTaken = this.keeper.tell(table, now());
@@ -104,14 +105,14 @@ export class Instance {
     return isTaken;
   }
 
-  /** To be called after anything that may let somebody go on. */
+  /** Rechecks all waiters. It must be called after anything that could unblock one. */
   look(): void {
     this.tickets.take(this.keeper.takeNews());
     this.waiting.look();
     this.due();
   }
 
-  /** Sends what there is to copy, together with what is written in the same turn of the event loop. */
+  /** Schedules replication, so that all writes from this turn of the event loop share one copy. */
   due(): void {
     if (this.#isDue || this.#peers === undefined) return;
     this.#isDue = true;
@@ -121,7 +122,7 @@ export class Instance {
     });
   }
 
-  /** Gives slots away under a table that is not published yet; undefined when that one is no news. */
+  /** Exports slots for a table that is not yet published. Returns undefined if that table is already known. */
   async handOver({ epoch, slots, to, as }: HandOverRequest): Promise<HandedOver | undefined> {
     const frozen = this.keeper.freeze(epoch, slots, now());
     if (frozen === undefined) return undefined;
@@ -144,14 +145,14 @@ export class Instance {
     };
   }
 
-  /** Whether any table names this instance for any slot. */
+  /** Whether the newest table names this instance for any slot. */
   isNamed(): boolean {
     const { owned, second } = this.keeper.state();
     return owned + second > 0;
   }
 
-  /** Whether there are sessions that would be lost with this instance. */
-  hasWhatNobodyHas(): boolean {
+  /** Whether this instance may have the only copy of some session. */
+  hasOnlyCopy(): boolean {
     const { sessions, alone, incomplete, pending } = this.keeper.state();
     return sessions > 0 && alone + incomplete + pending > 0;
   }
@@ -179,11 +180,11 @@ export class Instance {
     });
   }
 
-  /** The newer table goes from the one who knows it to the other. */
+  /** Sends this instance's table to a peer that is behind, or fetches the table of one that is ahead. */
   async #closeGap({ url, incarnation }: Member, gap: 'behind' | 'ahead'): Promise<void> {
     if (gap === 'behind') {
       if (this.#told === undefined || (await this.#peers?.tellTable(url, this.#told)) !== true) return;
-      // Users of slots that have just come wait for its answer.
+      // Retry at once, because users of newly assigned slots are waiting for this peer's response.
       this.keeper.caughtUp(incarnation);
       return this.due();
     }
@@ -196,12 +197,12 @@ export class Instance {
   }
 }
 
-/** ms of a clock that never goes back. */
+/** Returns the monotonic time in ms. */
 export function now(): number {
   return performance.now();
 }
 
-/** An import in parts of a size that can be sent at once. */
+/** Splits an import into parts that each fit into one request. */
 function parts(whole: Import): Import[] {
   const found: { slots: number[]; sessions: Import['sessions'][number][] }[] = [];
   const bySlot = Map.groupBy(whole.sessions, ({ slot }) => slot);
@@ -221,7 +222,7 @@ function parts(whole: Import): Import[] {
   return found.map(({ slots, sessions }) => ({ ...whole, slots, sessions }));
 }
 
-/** What an instance goes by that has no others. */
+/** Returns the table of a standalone instance, which owns every slot. */
 function tableOfOne(self: { readonly id: string; readonly incarnation: string }): ToldTable {
   const ones = new Uint32Array(SLOTS).fill(1);
   return {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Copy } from './carried.ts';
 import { Keeper } from './keeper.ts';
 import { NOBODY, type ToldTable } from '../protocol/told-table.ts';
-import { HEARTBEAT_MS, PROMISE_MS, RIGHT_MS } from './timing.ts';
+import { HEARTBEAT_MS, PROMISE_MS, LEASE_MS } from './timing.ts';
 
 const MEMBERS = ['a', 'b', 'c'].map((id) => ({
   id,
@@ -15,7 +15,7 @@ const IDLE_MS = 80_000;
 
 interface Told {
   readonly epoch: number;
-  /** Ids, as in `ab`: `a` owns, `b` is the second owner; `-` is nobody. */
+  /** Ids, as in `ab`: `a` owns, `b` is the backup owner; `-` is nobody. */
   readonly seat: string;
   readonly term?: number;
   readonly since?: readonly [number, number];
@@ -51,7 +51,7 @@ function copyOf(from: Keeper, to: string, now: number): Copy {
   return copy;
 }
 
-/** Lets an owner's copies reach the second owner and be answered. */
+/** Lets an owner's copies reach the backup owner and be answered. */
 function copyAll(from: Keeper, to: Keeper, now: number): void {
   for (let copy = from.nextCopy('b1', now); copy !== undefined; copy = from.nextCopy('b1', now)) {
     from.copyAnswered('b1', copy.sequence, { answer: to.takeCopy(copy, now), now });
@@ -63,7 +63,7 @@ function write(to: Keeper, key: string, text: string, ticket: number): boolean {
   return to.write(0, key, { text, formatVersion: 1, ticket, now: 0 });
 }
 
-/** An owner `a` and its second owner `b`, with everything copied at the time 0. */
+/** An owner `a` and its backup owner `b`, with everything copied at the time 0. */
 function pair(): [Keeper, Keeper] {
   const [a, b] = [keeper('a'), keeper('b')];
   for (const one of [a, b]) one.tell(table({ epoch: 1, seat: 'ab' }), 0);
@@ -77,35 +77,35 @@ test('an instance that knows no table lets everyone wait', () => {
   assert.equal(a.access(0, 0), 'wait');
 });
 
-test('an owner answers for as long as its second owner has promised, and no longer', () => {
+test('an owner answers for as long as its backup owner has promised, and no longer', () => {
   const [a] = pair();
-  assert.equal(a.admit(0, RIGHT_MS - 1).to, 'run');
+  assert.equal(a.admit(0, LEASE_MS - 1).to, 'run');
   const run = a.begin(0);
-  assert.equal(a.mayAnswer(run, RIGHT_MS - 1), 'yes');
-  assert.equal(a.admit(0, RIGHT_MS).to, 'wait');
-  assert.equal(a.mayAnswer(run, RIGHT_MS), 'wait');
+  assert.equal(a.mayAnswer(run, LEASE_MS - 1), 'yes');
+  assert.equal(a.admit(0, LEASE_MS).to, 'wait');
+  assert.equal(a.mayAnswer(run, LEASE_MS), 'wait');
 });
 
 test('the answer of a request that ran longer than the right goes out when the right has come again', () => {
   const [a, b] = pair();
   const run = a.begin(0);
-  assert.equal(a.mayAnswer(run, RIGHT_MS), 'wait');
-  copyAll(a, b, RIGHT_MS);
-  assert.equal(a.mayAnswer(run, RIGHT_MS), 'yes');
+  assert.equal(a.mayAnswer(run, LEASE_MS), 'wait');
+  copyAll(a, b, LEASE_MS);
+  assert.equal(a.mayAnswer(run, LEASE_MS), 'yes');
   const lost = table({ epoch: 2, seat: 'ba' });
-  a.tell(lost, RIGHT_MS);
-  assert.equal(a.mayAnswer(run, RIGHT_MS), 'no');
-  a.tell(table({ epoch: 3, seat: 'ab' }), RIGHT_MS);
-  assert.equal(a.mayAnswer(run, RIGHT_MS), 'no', 'another instance had the slot meanwhile');
+  a.tell(lost, LEASE_MS);
+  assert.equal(a.mayAnswer(run, LEASE_MS), 'no');
+  a.tell(table({ epoch: 3, seat: 'ab' }), LEASE_MS);
+  assert.equal(a.mayAnswer(run, LEASE_MS), 'no', 'another instance had the slot meanwhile');
 });
 
-test('an answer of a second owner that knows a newer table gives no right', () => {
+test('an answer of a backup owner that knows a newer table gives no right', () => {
   const [a, b] = pair();
   b.tell(table({ epoch: 2, seat: 'ab', term: 1 }), HEARTBEAT_MS);
   const copy = copyOf(a, 'b1', HEARTBEAT_MS);
   const now = HEARTBEAT_MS;
   assert.equal(a.copyAnswered('b1', copy.sequence, { answer: b.takeCopy(copy, now), now }), 'ahead');
-  assert.equal(a.admit(0, RIGHT_MS).to, 'wait');
+  assert.equal(a.admit(0, LEASE_MS).to, 'wait');
 });
 
 test('who takes over waits for the end of its promise, unless the owner before is known to have ended', () => {
@@ -120,7 +120,7 @@ test('who takes over waits for the end of its promise, unless the owner before i
   }
 });
 
-test('a write settles its ticket when the second owner has it, and reads wait for it', () => {
+test('a write settles its ticket when the backup owner has it, and reads wait for it', () => {
   const [a, b] = pair();
   assert.ok(write(a, 'ann', '1', 7));
   assert.ok(a.await(0, 'ann', 8));
@@ -153,7 +153,7 @@ test('a copy that came late changes nothing', () => {
   assert.equal(b.read(0, 'ann', 1300)?.text, '2');
 });
 
-test('what a second owner refused that knew an older table goes again as soon as it has taken the newer one', () => {
+test('what a backup owner refused that knew an older table goes again as soon as it has taken the newer one', () => {
   const [[a], c] = [pair(), keeper('c')];
   c.tell(table({ epoch: 1, seat: 'ab' }), 0);
   const newer = table({ epoch: 2, seat: 'ac', since: [1, 2] });
@@ -169,7 +169,7 @@ test('what a second owner refused that knew an older table goes again as soon as
   assert.equal(a.admit(0, 2).to, 'run');
 });
 
-test('a new second owner lacks the slot until it has the whole, and keeps what it had until then', () => {
+test('a new backup owner lacks the slot until it has the whole, and keeps what it had until then', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   copyAll(a, b, 1);
@@ -195,7 +195,7 @@ test('who was no member for a while has nothing, even if it missed the table tha
   assert.equal(b.read(0, 'ann', PROMISE_MS + 3), undefined);
 });
 
-test('what was never acknowledged is read after a take-over only when the new second owner has it', () => {
+test('what was never acknowledged is read after a take-over only when the new backup owner has it', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   const copy = copyOf(a, 'b1', 1);
@@ -245,7 +245,7 @@ test('what was not sent thaws when it is left out', () => {
   assert.equal(a.admit(0, 1).to, 'run');
 });
 
-test('a second owner that imported a slot need not be sent the whole again', () => {
+test('a backup owner that imported a slot need not be sent the whole again', () => {
   const [a] = pair();
   const c = keeper('c');
   write(a, 'ann', '1', 1);
@@ -270,15 +270,15 @@ test('whoever loses a slot tells those who wait for their writes', () => {
   assert.deepEqual(a.takeNews(), { settled: [], lost: [4] });
 });
 
-test('writes that wait for a second owner that is taken out are acknowledged', () => {
+test('writes that wait for a backup owner that is taken out are acknowledged', () => {
   const [a] = pair();
   write(a, 'ann', '1', 4);
   a.tell(table({ epoch: 2, seat: 'a-', since: [1, 0] }), 1);
   assert.deepEqual(a.takeNews(), { settled: [4], lost: [] });
-  assert.equal(a.admit(0, RIGHT_MS * 2).to, 'run', 'it has nobody to ask');
+  assert.equal(a.admit(0, LEASE_MS * 2).to, 'run', 'it has nobody to ask');
 });
 
-test('a session that was not used ends, and the second owner is told', () => {
+test('a session that was not used ends, and the backup owner is told', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   write(a, 'bob', '2', 2);

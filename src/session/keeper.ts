@@ -1,7 +1,7 @@
 /**
- * What one instance knows and decides about its slots: the whole protocol of docs/session-handoff.md without network, timers
- * and clock. Every time is ms of a clock of its own that never goes back; whoever waits for something looks again
- * whenever `takeNews` says that something has changed.
+ * The state machine of docs/session-handoff.md for one instance, without network, timers or clock. Times are arguments,
+ * in ms on a monotonic clock. Callers that have to wait ask again after each event, and get resolved write tickets from
+ * `takeNews`.
  */
 import type { Admission, MayAnswer, News, Run, SessionWrite } from './admission.ts';
 import type { Copy, CopyAnswer, Import } from './carried.ts';
@@ -17,12 +17,12 @@ import { Tally, type KeeperState } from './tally.ts';
 import { seatOf, type Member, type ToldTable } from '../protocol/told-table.ts';
 import { PROMISE_MS } from './timing.ts';
 
-/** Before the first table: no slot has such a term. */
+/** A term that no real slot has, so that the first table changes every slot. */
 const NO_TERMS = new Uint32Array(SLOTS).fill(0xffff_ffff);
 
 export interface KeeperOptions {
   readonly id: string;
-  /** Unique for this process. */
+  /** The run id of this process. */
   readonly incarnation: string;
   /** How long an unused session lives, in ms. */
   readonly idleMs: number;
@@ -31,7 +31,7 @@ export interface KeeperOptions {
 export class Keeper {
   readonly #self: KeeperOptions;
   #table: ToldTable | undefined;
-  /** By slot. */
+  /** The state of each slot of which this instance is a member. */
   // oxlint-disable-next-line no-new-array -- a hundred times as fast as Array.from, with so many
   readonly #holds = new Array<Hold | undefined>(SLOTS).fill(undefined);
   readonly #handOvers: HandOvers;
@@ -42,7 +42,7 @@ export class Keeper {
   #settled: number[] = [];
   #lost: number[] = [];
   #stints = 0;
-  /** The slot in which idle sessions were ended last. */
+  /** The slot that was last swept for idle sessions. */
   #swept = 0;
 
   constructor(options: KeeperOptions) {
@@ -59,7 +59,7 @@ export class Keeper {
     });
   }
 
-  /** Of the newest table that is known; 0 without one. */
+  /** The newest table's epoch, or 0 before the first. */
   get epoch(): number {
     return this.#table?.epoch ?? 0;
   }
@@ -75,7 +75,7 @@ export class Keeper {
     return news;
   }
 
-  /** Takes a table; false when a newer one is known. */
+  /** Applies a table. Returns false if a newer one is known. */
   tell(table: ToldTable, now: number): boolean {
     if (table.epoch <= this.epoch) return table.epoch === this.epoch;
     const before = this.#table;
@@ -93,19 +93,19 @@ export class Keeper {
     return true;
   }
 
-  /** Who decides about a request of this slot now. */
+  /** Decides what to do with a request for this slot. */
   admit(slot: number, now: number): Admission {
     if (this.#table === undefined) return { to: 'wait' };
     const hold = this.#holds[slot];
     if (hold?.role !== 'owner') {
       const { owner } = seatOf(this.#table, slot);
-      // An instance of the own id is an earlier life of this one.
+      // An owner with this instance's id is an earlier run of it.
       return owner === undefined || owner.id === this.#self.id ? { to: 'nobody' } : { to: 'forward', owner };
     }
     return { to: hold.frozenFor === 0 && this.#mayServe(hold, now) ? 'run' : 'wait' };
   }
 
-  /** Counts a request that was admitted as one that runs. */
+  /** Counts an admitted request as running. */
   begin(slot: number): Run {
     const hold = this.#owned(slot);
     if (hold === undefined) return { slot, stint: 0 };
@@ -118,14 +118,17 @@ export class Keeper {
     if (hold?.stint === stint) hold.running -= 1;
   }
 
-  /** Whether the answer of a request that ran may go out; `wait` while nobody has had the slot since. */
+  /**
+   * Whether a request's response may be sent. It may wait for the lease only if no other instance has owned the slot
+   * since.
+   */
   mayAnswer({ slot, stint }: Run, now: number): MayAnswer {
     const hold = this.#owned(slot);
     if (hold?.stint !== stint) return 'no';
     return this.#mayServe(hold, now) ? 'yes' : 'wait';
   }
 
-  /** Whether sessions of this slot may be read and written here now. */
+  /** Whether this slot's sessions may be read and written here now. */
   access(slot: number, now: number): 'open' | 'wait' | 'elsewhere' {
     if (this.#table === undefined) return 'wait';
     const hold = this.#owned(slot);
@@ -133,21 +136,23 @@ export class Keeper {
     return hold.exported === undefined && this.#mayServe(hold, now) ? 'open' : 'wait';
   }
 
-  /** The session as it is, acknowledged or not; only after `access` has said `open`. */
+  /** Returns a session, including unacknowledged changes. `access` must have returned `open`. */
   read(slot: number, key: string, now: number): Readonly<Session> | undefined {
     const hold = this.#owned(slot);
     return hold && this.#sessions.read(hold, key, now);
   }
 
-  /** Gives `ticket` to who waits until everything about this session is acknowledged; false when it is already. */
+  /**
+   * Registers `ticket` to be resolved when the session's writes are acknowledged. Returns false if they already are.
+   */
   await(slot: number, key: string, ticket: number): boolean {
     const hold = this.#owned(slot);
     return hold !== undefined && this.#sessions.await(hold, key, ticket);
   }
 
   /**
-   * Changes a session at once, undefined ends it; only after `access` has said `open`. False: it is acknowledged
-   * already, and nobody will settle `ticket`.
+   * Changes or deletes a session immediately. `access` must have returned `open`. Returns false if the write is already
+   * acknowledged, in which case its ticket is never resolved.
    */
   write(slot: number, key: string, change: SessionWrite): boolean {
     const hold = this.#owned(slot);
@@ -155,7 +160,7 @@ export class Keeper {
     return this.#sessions.write(hold, key, change);
   }
 
-  /** Ends sessions that were not used for too long, in so many of the slots; the next call goes on with others. */
+  /** Expires the idle sessions of the next `slots` slots, continuing where the last call stopped. */
   sweep(slots: number, now: number): void {
     const { length } = this.#table?.owners ?? [];
     for (let n = 0; n < slots; n += 1) {
@@ -164,9 +169,9 @@ export class Keeper {
     }
   }
 
-  // Copies
+  // Replication
 
-  /** Incarnations of the second owners that get copies from here. */
+  /** Returns the run ids of this instance's backup owners. */
   peers(): string[] {
     return this.#outgoing.peers();
   }
@@ -189,7 +194,7 @@ export class Keeper {
     return gap;
   }
 
-  /** A second owner that knew an older table has taken the one that this instance knows. */
+  /** Records that a lagging backup owner has received this instance's table. */
   caughtUp(to: string): void {
     this.#outgoing.caughtUp(to);
   }
@@ -198,24 +203,29 @@ export class Keeper {
     return this.#incoming.take(copy, this.epoch, now);
   }
 
-  // Hand-over
+  // Handoff
 
-  /** Freezes those of these slots that may be given away under the table `epoch`; undefined if that one is no news. */
+  /**
+   * Freezes those of `slots` that can be handed off for table `epoch`. Returns undefined if that table is already
+   * known.
+   */
   freeze(epoch: number, slots: readonly number[], now: number): number[] | undefined {
     return epoch <= this.epoch ? undefined : this.#handOvers.freeze(epoch, slots, now);
   }
 
-  /** Whether a frozen slot can be sent away. A new owner takes it only when nothing runs and all is acknowledged. */
+  /** Whether a frozen slot can be exported. A new owner needs all requests finished and all writes acknowledged. */
   isReady(slot: number, recipient: Recipient): boolean {
     return this.#handOvers.isReady(slot, recipient);
   }
 
-  /** Lets requests in again where nothing has been sent yet. */
+  /** Thaws those of `slots` that have not been exported. */
   leaveOut(epoch: number, slots: readonly number[]): void {
     this.#handOvers.leaveOut(epoch, slots);
   }
 
-  /** The sessions of those slots that are ready. From now on only a table of this epoch or a later one thaws them. */
+  /**
+   * Returns the sessions of the slots that are ready. From now on, only a table with at least this epoch thaws them.
+   */
   export(
     epoch: number,
     slots: readonly number[],
@@ -225,24 +235,27 @@ export class Keeper {
     return this.#handOvers.export(epoch, ready, { to: recipient.to, now });
   }
 
-  /** Keeps sessions that may become this instance's; false when a table of their epoch or a later one is known. */
+  /**
+   * Stores sessions that a coming table may assign to this instance. Returns false if that table or a later one is
+   * already known.
+   */
   import(sessions: Import, now: number): boolean {
     if (sessions.epoch <= this.epoch) return false;
     this.#handOvers.import(sessions, now);
     return true;
   }
 
-  /** Sessions of owned slots whose format is newer than this one. */
+  /** Counts the owned sessions whose format is newer than `formatVersion`. */
   countNewer(formatVersion: number): number {
     return this.#tally.newer(formatVersion);
   }
 
-  /** What there is of a slot here, to be looked at. */
+  /** Returns a read-only view of a slot's state. */
   held(slot: number): Readonly<Hold> | undefined {
     return this.#holds[slot];
   }
 
-  /** The format of a session of an owned slot, without using it. */
+  /** Returns an owned session's format version, without counting that as a use. */
   formatOf(slot: number, key: string): number | undefined {
     return this.#owned(slot)?.sessions?.get(key)?.formatVersion;
   }
@@ -258,10 +271,10 @@ export class Keeper {
   }
 
   #mayServe(hold: Hold, now: number): boolean {
-    return now >= hold.servesFrom && this.#outgoing.hasRight(hold, now);
+    return now >= hold.servesFrom && this.#outgoing.hasLease(hold, now);
   }
 
-  /** Only the owner ends sessions, and not while somebody else may already be serving them. */
+  /** Only the owner expires sessions, and not while another instance might already be serving them. */
   #endIdle(hold: Hold | undefined, now: number): void {
     if (hold?.role !== 'owner' || hold.frozenFor > 0 || !this.#mayServe(hold, now)) return;
     this.#sessions.endIdle(hold, now);

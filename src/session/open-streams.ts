@@ -1,8 +1,8 @@
-/** Connections that stay open without holding a hand-over back: they are closed, and clients connect again. */
+/** Tracks WebSockets and event streams. A handoff closes them instead of waiting, and their clients reconnect. */
 export class OpenStreams {
   readonly #bySlot = new Map<number, Set<() => void>>();
 
-  /** @param close is called at most once; the function that is returned tells that it has ended by itself */
+  /** Registers a stream, whose `close` is called at most once. Call the returned function if it ends by itself. */
   add(slot: number, close: () => void): () => void {
     const streams = this.#bySlot.get(slot) ?? new Set();
     streams.add(close);

@@ -1,20 +1,20 @@
 /**
- * The owner's side of the crash replica: what each second owner still has to get, and until when its answers give the
- * right to answer. There is one copy at a time under way to a second owner; what gathers meanwhile goes with the next.
- * An answer counts for a slot only if nothing has happened to the slot's term since the copy was made.
+ * The owner's side of replication. It tracks what each backup owner still needs, and the serving lease that its
+ * responses grant. At most one copy is in flight per backup owner, and later changes go into the next. A response
+ * counts for a slot only if the slot's term has not changed since the copy was made.
  */
 import { carried, unsend, type Hold } from './hold.ts';
 import type { Copy, CopyAnswer, CopyEntry } from './carried.ts';
 import { SlotSet } from './slot-set.ts';
 import type { Tally } from './tally.ts';
-import { HEARTBEAT_MS, RETRY_MS, RIGHT_MS } from './timing.ts';
+import { HEARTBEAT_MS, RETRY_MS, LEASE_MS } from './timing.ts';
 
-/** Sessions are taken into a copy until it has about so many characters. */
+/** The approximate size limit of one copy, in characters. */
 const COPY_CHARACTERS = 2 * 1024 * 1024;
-/** A use is told to the second owner when the one that it knows is older than this share of the idle time. */
+/** A use is replicated when the last replicated one is older than this fraction of the idle time. */
 export const USE_SHARE = 1 / 8;
 
-/** A slot's part of a copy that is under way. */
+/** One slot's share of a copy in flight. */
 interface Part {
   readonly hold: Hold;
   readonly stint: number;
@@ -29,16 +29,16 @@ interface Peer {
     | { readonly sequence: number; readonly sentAt: number; readonly parts: readonly Part[] }
     | undefined;
   lastSentAt: number;
-  /** After a failure. */
+  /** The earliest time for a retry after a failure. */
   notBefore: number;
-  /** The right that the last answer gave: for terms up to this epoch, until then. */
-  right: { readonly epoch: number; readonly until: number };
+  /** The serving lease from the last response. It covers terms up to `epoch`, and expires at `until`. */
+  lease: { readonly epoch: number; readonly until: number };
 }
 
-/** What came of an answer. */
+/** The outcome of a response to a copy. */
 export interface CopyOutcome {
   readonly settled: readonly number[];
-  /** The other knows an older table, or a newer one. */
+  /** Whether the peer's table is older or newer than this instance's. */
   readonly gap: 'behind' | 'ahead' | undefined;
 }
 
@@ -55,47 +55,47 @@ export class OutgoingCopies {
     this.#tally = tally;
   }
 
-  /** Second owners (their incarnations) that get copies. */
+  /** Returns the run ids of the backup owners. */
   peers(): string[] {
     return [...this.#peers.keys()];
   }
 
-  /** From now on these are the second owners; the others are forgotten. */
+  /** Sets the backup owners, and forgets any others. */
   keep(seconds: ReadonlySet<string>): void {
     for (const peer of this.#peers.keys()) if (!seconds.has(peer)) this.#peers.delete(peer);
     for (const second of seconds) {
       if (this.#peers.has(second)) continue;
-      const right = { epoch: 0, until: 0 };
+      const lease = { epoch: 0, until: 0 };
       this.#peers.set(second, {
         due: new SlotSet(),
         underWay: undefined,
         lastSentAt: -Infinity,
         notBefore: -Infinity,
-        right,
+        lease,
       });
     }
   }
 
-  /** Whether the owner of a slot may answer its requests. */
-  hasRight(hold: Hold, now: number): boolean {
+  /** Whether the owner has the serving lease for a slot. */
+  hasLease(hold: Hold, now: number): boolean {
     if (hold.second === undefined) return true;
-    const right = this.#peers.get(hold.second.incarnation)?.right;
-    return right !== undefined && right.epoch >= hold.term && now < right.until;
+    const lease = this.#peers.get(hold.second.incarnation)?.lease;
+    return lease !== undefined && lease.epoch >= hold.term && now < lease.until;
   }
 
-  /** There is something of this slot to copy. */
+  /** Marks a slot as having something to replicate. */
   due(hold: Hold): void {
     if (hold.second !== undefined) this.#peers.get(hold.second.incarnation)?.due.add(hold.slot);
   }
 
-  /** ms of the clock at which `next` has something for this second owner; infinite while a copy is under way. */
+  /** Returns when the next copy for this backup owner is due, in ms, or Infinity while one is in flight. */
   nextAt(to: string, now: number): number {
     const peer = this.#peers.get(to);
     if (peer === undefined || peer.underWay !== undefined) return Infinity;
     return Math.max(peer.notBefore, peer.due.size > 0 ? now : peer.lastSentAt + HEARTBEAT_MS);
   }
 
-  /** How many sessions the second owners do not have as they are. */
+  /** Counts the sessions with changes that a backup owner does not have. */
   pending(): number {
     const slots = new Set<number>();
     for (const { due, underWay } of this.#peers.values()) {
@@ -107,7 +107,7 @@ export class OutgoingCopies {
     return count;
   }
 
-  /** The copy that is to be sent now, if one is. */
+  /** Returns the copy to send now, if one is due. */
   next(to: string, epoch: number, now: number): Copy | undefined {
     const peer = this.#peers.get(to);
     if (peer === undefined || this.nextAt(to, now) > now) return undefined;
@@ -129,13 +129,13 @@ export class OutgoingCopies {
     return { from: this.#self, sequence, epoch, entries: entriesOf(parts, now) };
   }
 
-  /** This second owner has just been told the table: what it refused for want of that may go again at once. */
+  /** Allows an immediate retry, because this backup owner now has the table that it lacked. */
   caughtUp(to: string): void {
     const peer = this.#peers.get(to);
     if (peer !== undefined) peer.notBefore = -Infinity;
   }
 
-  /** Takes the answer to a copy; undefined: there was none. */
+  /** Handles the response to a copy, or its failure if `answer` is undefined. */
   answered(from: string, sequence: number, known: Known): CopyOutcome {
     const peer = this.#peers.get(from);
     const underWay = peer?.underWay;
@@ -147,8 +147,8 @@ export class OutgoingCopies {
       for (const part of underWay.parts) this.#again(part);
       return { settled: [], gap: undefined };
     }
-    // One that knows a newer table may have promised for other slots than this owner believes.
-    if (answer.epoch <= epoch) peer.right = { epoch: answer.epoch, until: underWay.sentAt + RIGHT_MS };
+    // A peer with a newer table grants no lease, because its promise may cover other slots than this owner assumes.
+    if (answer.epoch <= epoch) peer.lease = { epoch: answer.epoch, until: underWay.sentAt + LEASE_MS };
     if (answer.refused.size > 0) peer.notBefore = now + RETRY_MS;
     const settled = underWay.parts.flatMap((part) => this.#settle(part, answer));
     return { settled, gap: gapBetween(epoch, answer.epoch) };
@@ -181,7 +181,9 @@ export class OutgoingCopies {
     this.due(part.hold);
   }
 
-  /** The slot may have been lost meanwhile, and even have come again. */
+  /**
+   * Whether the slot is in the same ownership and term as when it was sent. It may have been lost, and even regained.
+   */
   #isAsSent({ hold, stint, term }: Part): boolean {
     return (
       this.#hold(hold.slot) === hold && hold.role === 'owner' && hold.stint === stint && hold.term === term
@@ -189,7 +191,7 @@ export class OutgoingCopies {
   }
 }
 
-/** What is known when an answer comes: the owner's own epoch, and the time. */
+/** A response to a copy, with the owner's epoch and the time of its arrival. */
 export interface Known {
   readonly answer: CopyAnswer | undefined;
   readonly epoch: number;
@@ -201,7 +203,7 @@ function gapBetween(own: number, theirs: number): CopyOutcome['gap'] {
   return theirs < own ? 'behind' : 'ahead';
 }
 
-/** So it is with most slots of which the whole is copied. */
+/** A shared empty list, because most slots in a full copy have no pending keys. */
 const NO_KEYS: readonly string[] = [];
 
 function takePart(hold: Hold): Part {
@@ -235,7 +237,7 @@ function size({ hold, whole, keys }: Part): number {
   return copied.reduce((sum, key) => sum + key.length + (hold.sessions?.get(key)?.text.length ?? 0) + 100, 0);
 }
 
-/** Slots that are sent whole come first, by term. */
+/** Builds a copy's entries. Full copies come first, grouped by term. */
 function entriesOf(parts: readonly Part[], now: number): CopyEntry[] {
   const entries: CopyEntry[] = [];
   const wholes = Map.groupBy(
@@ -264,7 +266,7 @@ function entryOf(hold: Hold, key: string, now: number): CopyEntry {
   return { type: 'session', term, session: carried(slot, [key, session], now) };
 }
 
-/** Notes that a session was used; a second owner need not know each time. */
+/** Whether a session's use is due for replication. The backup owner does not need every one. */
 export function isUseToTell(session: { readonly told: number }, idleMs: number, now: number): boolean {
   return now - session.told > idleMs * USE_SHARE;
 }

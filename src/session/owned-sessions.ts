@@ -1,4 +1,4 @@
-/** The sessions of the slots that an instance owns: used, changed and ended, each time with a note for the second owner. */
+/** Reads, writes and expires the sessions of owned slots, and marks each change for replication. */
 import type { SessionWrite } from './admission.ts';
 import { isSettled, markDirty, type Hold, type Session } from './hold.ts';
 import { isUseToTell, type OutgoingCopies } from './outgoing-copies.ts';
@@ -34,7 +34,9 @@ export class OwnedSessions {
     return session;
   }
 
-  /** Gives `ticket` to who waits until everything about this session is acknowledged; false when it is already. */
+  /**
+   * Registers `ticket` to be resolved when the session's writes are acknowledged. Returns false if they already are.
+   */
   await(hold: Hold, key: string, ticket: number): boolean {
     if (!hold.isProven) {
       this.#changed(hold, key, ticket);
@@ -46,7 +48,7 @@ export class OwnedSessions {
     return true;
   }
 
-  /** False: it is acknowledged already, and nobody will settle the ticket. */
+  /** Returns false if the write is already acknowledged, in which case its ticket is never resolved. */
   write(hold: Hold, key: string, { text, formatVersion, now, ticket }: SessionWrite): boolean {
     this.#leave(hold, key);
     if (text !== undefined) {

@@ -1,4 +1,4 @@
-/** Speaks to other instances. Whatever goes wrong on the way is no answer; the decisions live with that. */
+/** The HTTP client for other instances. Every failure counts as a missing response, which the protocol tolerates. */
 import { Agent, request } from 'node:http';
 import type { Copy, CopyAnswer, Import } from './carried.ts';
 import { parse, readText } from './body.ts';
@@ -6,14 +6,14 @@ import { isAboutEpoch, type ToldTexts } from '../protocol/told-texts.ts';
 import { copyLines, importLines } from './wire.ts';
 
 /**
- * A second owner that is only slow has to get its answer through within one attempt: if each one ended sooner than that, no
- * write would ever be acknowledged. Two attempts fit into the time that a write waits.
+ * One attempt must be long enough for a merely slow backup owner, or no write would ever be acknowledged. Two attempts
+ * fit into a write's timeout.
  */
 const COPY_TIMEOUT_MS = 2400;
 const TABLE_TIMEOUT_MS = 2000;
 const IMPORT_TIMEOUT_MS = 30_000;
 
-/** An instance that is spoken to. */
+/** The run id and handoff URL of another instance. */
 export interface PeerAddress {
   readonly incarnation: string;
   readonly url: string;
@@ -44,7 +44,7 @@ export class PeerClient {
     this.#agent.destroy();
   }
 
-  /** Undefined: no answer, or a newer copy was there before. */
+  /** Returns undefined if there was no response, or the peer already had a newer copy. */
   async copy(peer: PeerAddress, copy: Copy): Promise<CopyAnswer | undefined> {
     const body = copyLines(copy, peer.incarnation);
     return readCopyAnswer(
@@ -52,14 +52,14 @@ export class PeerClient {
     );
   }
 
-  /** Whether it is known that the other keeps everything. */
+  /** Returns whether the peer confirmed the whole import. */
   async import(peer: PeerAddress, sessions: Import): Promise<boolean> {
     const body = importLines(sessions, peer.incarnation);
     const message = { method: 'POST', path: '/import', body, timeoutMs: IMPORT_TIMEOUT_MS } as const;
     return (await this.#send({ url: peer.url, ...message })) !== undefined;
   }
 
-  /** Whether it is known that the other has taken the table. */
+  /** Returns whether the peer confirmed the table. */
   async tellTable(url: string, table: ToldTexts): Promise<boolean> {
     const tell = (body: string): Promise<PeerAnswer | undefined> =>
       this.#ask({ url, method: 'PUT', path: '/table', body, timeoutMs: TABLE_TIMEOUT_MS });
@@ -69,12 +69,12 @@ export class PeerClient {
     return (needsWhole ? await tell(table.whole) : answer)?.status === 200;
   }
 
-  /** The text of the other's table. */
+  /** Returns the peer's encoded table. */
   askTable(url: string): Promise<string | undefined> {
     return this.#send({ url, method: 'GET', path: '/table', timeoutMs: TABLE_TIMEOUT_MS });
   }
 
-  /** The body of a 200, or undefined. */
+  /** Returns the body of a 200 response, and otherwise undefined. */
   async #send(message: Message): Promise<string | undefined> {
     const answer = await this.#ask(message);
     return answer?.status === 200 ? answer.text : undefined;

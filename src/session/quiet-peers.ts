@@ -1,26 +1,28 @@
 /**
- * Notices that the machine of another instance has died without a word: what was sent on a kept connection is never
- * answered then, and nothing else would tell for minutes. While an instance that owes answers, or has a connection that was
- * upgraded, is quiet, it is asked for a connection. The kernel gives one for an instance that is only slow, or stands
- * still; so that one is waited for.
+ * Detects that another instance's host has died silently. Requests on existing connections would otherwise hang for
+ * minutes. While a peer with open requests or upgraded connections sends nothing, it is probed with a TCP connection.
+ * The kernel accepts that for a slow or paused process, so only a dead host fails.
  */
 import type { ClientRequest } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { socketHost } from '../base/host-and-port.ts';
 
-/** Nothing has come for so long. */
+/** A peer is probed after it has sent nothing for this long. */
 const QUIET_MS = 2000;
-/** A connection is there within so long, or it is not. */
+/** The timeout of one probe. */
 const CONNECT_MS = 1000;
-/** Attempts in a row. */
+/** The number of consecutive failed probes that mean a dead host. */
 const ATTEMPTS = 2;
-/** Nobody says anything there. Whoever refuses a connection is there, and may be ending. */
-const NOBODY_THERE = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN']);
+/**
+ * The errors that indicate a dead host. A refused connection means that the host is alive, and the instance may be
+ * shutting down.
+ */
+const HOST_DOWN = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'EHOSTDOWN']);
 
-/** What would wait for ever: a request, or a connection that was upgraded. */
+/** A request or an upgraded connection that could hang forever. */
 interface Watched {
   readonly socket: Socket;
-  /** When it was last looked at. */
+  /** The socket's counter at the last check. */
   bytesRead: number;
   readonly end: (error: Error) => void;
 }
@@ -35,14 +37,14 @@ interface Peer {
 export class QuietPeers {
   readonly #peers = new Map<string, Peer>();
 
-  /** Ends the request with an error when the machine of `http`, an address `http://HOST:PORT`, is found dead. */
+  /** Fails the request if the host of `http` (`http://HOST:PORT`) is found dead. */
   watch(http: string, sent: ClientRequest): void {
     sent.once('socket', (socket) => {
       if (!sent.destroyed) this.#add(http, socket, sent);
     });
   }
 
-  /** The same for what the request has become once it was upgraded. */
+  /** Like `watch`, for an upgraded connection. */
   watchUpgraded(http: string, socket: Socket): void {
     if (!socket.destroyed) this.#add(http, socket, socket);
   }
@@ -83,19 +85,19 @@ export class QuietPeers {
   async #look(http: string): Promise<void> {
     const peer = this.#peers.get(http);
     if (peer === undefined || peer.isAsked) return;
-    if (hasSpoken(peer)) {
+    if (hasReceivedData(peer)) {
       peer.failures = 0;
       return;
     }
     peer.isAsked = true;
-    peer.failures = (await isSomebodyThere(http)) ? 0 : peer.failures + 1;
+    peer.failures = (await isHostAlive(http)) ? 0 : peer.failures + 1;
     peer.isAsked = false;
     if (peer.failures < ATTEMPTS) return;
-    for (const { end } of peer.watched) end(new Error('its machine does not answer'));
+    for (const { end } of peer.watched) end(new Error('its host is unreachable'));
   }
 }
 
-function hasSpoken({ watched }: Peer): boolean {
+function hasReceivedData({ watched }: Peer): boolean {
   let isHeard = false;
   for (const one of watched) {
     const { bytesRead } = one.socket;
@@ -106,7 +108,7 @@ function hasSpoken({ watched }: Peer): boolean {
   return isHeard;
 }
 
-function isSomebodyThere(http: string): Promise<boolean> {
+function isHostAlive(http: string): Promise<boolean> {
   const url = new URL(http);
   return new Promise((resolve) => {
     const socket = connect({ host: socketHost(url), port: Number(url.port), timeout: CONNECT_MS });
@@ -116,6 +118,6 @@ function isSomebodyThere(http: string): Promise<boolean> {
     };
     socket.once('connect', () => over(true));
     socket.once('timeout', () => over(false));
-    socket.once('error', ({ code = '' }: NodeJS.ErrnoException) => over(!NOBODY_THERE.has(code)));
+    socket.once('error', ({ code = '' }: NodeJS.ErrnoException) => over(!HOST_DOWN.has(code)));
   });
 }

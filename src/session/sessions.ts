@@ -1,6 +1,7 @@
 /**
- * `holdfast/session`: sessions in memory that survive. A session is a JSON value under the name of its user; it is handed
- * out as a copy, and changes by `set`, `update` and `delete` only. A change that was acknowledged is at two instances.
+ * `holdfast/session`: in-memory sessions that survive releases and crashes. A session is a JSON value stored under its
+ * user's key. Reads return a copy, and only `set`, `update` and `delete` change it. An acknowledged change is on two
+ * instances.
  */
 import { once } from 'node:events';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
@@ -17,11 +18,11 @@ import { WAIT_MS } from './timing.ts';
 import { SessionUnavailableError } from './unavailable.ts';
 import { formatOf, toText, upgraded, type Format, type SessionOptions } from './value-format.ts';
 
-/** How often a leaving instance looks whether it may end, in ms. */
+/** How often a draining instance checks whether it may exit, in ms. */
 const LEAVING_MS = 100;
-/** How long an instance that was told to end waits at most for another one to take what it alone has. */
+/** The longest time that a draining instance waits while it has the only copy of some session. */
 const LAST_MS = 10 * 60_000;
-/** No request of a user for so long means that the routers send none any more. */
+/** After this long without a user request, the routers are assumed to have stopped sending any. */
 const QUIET_MS = 500;
 
 /** The session of one user. */
@@ -33,7 +34,7 @@ export interface UserSession<Value> {
   delete(): Promise<void>;
 }
 
-/** `session` is undefined for a request that names no user. */
+/** `session` is undefined for a request without a user key. */
 export type SessionHandler<Value> = (
   request: IncomingMessage,
   response: ServerResponse,
@@ -46,12 +47,18 @@ export type SessionUpgradeHandler<Value> = (
   arrived: { readonly head: Buffer; readonly session: UserSession<Value> | undefined },
 ) => void;
 
-/** Starts an instance by what its environment says: the one place that reads it. @throws UserError */
+/**
+ * Creates the session store from the variables that Holdfast sets.
+ * @throws UserError if they are invalid
+ */
 export function sessionsFromEnvironment<Value>(options: SessionOptions<Value> = {}): Sessions<Value> {
   return createSessions(options, settingsFrom(process.env));
 }
 
-/** Starts an instance. It takes part from now on, as soon as `ready` is resolved. @throws UserError */
+/**
+ * Creates the session store. It takes part in the protocol once `ready` resolves.
+ * @throws UserError if the options are invalid
+ */
 export function createSessions<Value>(
   options: SessionOptions<Value>,
   settings: SessionSettings,
@@ -60,7 +67,7 @@ export function createSessions<Value>(
 }
 
 export class Sessions<Value> {
-  /** Resolved when other instances and the controller can reach this one. */
+  /** Resolves when the controller and other instances can reach this one. */
   readonly ready: Promise<void>;
   readonly #format: Format<Value>;
   readonly #settings: SessionSettings;
@@ -88,24 +95,26 @@ export class Sessions<Value> {
     }
     const upgrade = (session: CarriedSession): CarriedSession => upgraded(session, format);
     this.#server = createInstanceServer({ instance, token, formatVersion, upgrade });
-    // The server alone keeps the process from ending, until the instance has left.
+    // Only the listening server keeps the process alive, and `left` releases that.
     this.#server.on('connection', (socket) => socket.unref());
     this.#server.listen(participation.port, participation.host);
     this.ready = once(this.#server, 'listening').then(() => undefined);
   }
 
-  /** The port of the interface for the controller and for other instances; undefined while there is none. */
+  /** The port of the handoff API, or undefined if it is not listening. */
   get port(): number | undefined {
     return (this.#server?.address() as AddressInfo | null | undefined)?.port;
   }
 
-  /** For `createServer`: runs `handler` only where and while it may run. */
+  /**
+   * Wraps a request listener for `createServer`, so that it runs only where and when the user's session is available.
+   */
   serve(handler: SessionHandler<Value>): (request: IncomingMessage, response: ServerResponse) => void {
     return (request, response) =>
       this.#guard.request(request, response, (user) => handler(request, response, this.#of(user)));
   }
 
-  /** For the event `upgrade` of the server: a WebSocket is closed with 1012 when its user's session moves. */
+  /** Wraps a listener for the server's `upgrade` event. A WebSocket is closed with 1012 when its session moves. */
   serveUpgrade(
     handler: SessionUpgradeHandler<Value>,
   ): (request: IncomingMessage, socket: Duplex, head: Buffer) => void {
@@ -116,7 +125,7 @@ export class Sessions<Value> {
       });
   }
 
-  /** The value, as a copy; undefined: there is no session. Waits for what is being written. */
+  /** Returns a copy of the session, or undefined if there is none. It waits until pending writes are acknowledged. */
   async get(user: string): Promise<Value | undefined> {
     const { text, ticket } = await this.#at(user, (slot) => {
       const session = this.#read(slot, user);
@@ -128,7 +137,7 @@ export class Sessions<Value> {
     return text === undefined ? undefined : (JSON.parse(text) as Value);
   }
 
-  /** Resolves when the change can't be lost any more by the crash of one instance. */
+  /** Resolves when the change would survive the crash of one instance. */
   async set(user: string, value: Value): Promise<void> {
     const text = toText(value);
     await this.#settled(user, await this.#at(user, (slot) => this.#write(slot, user, text)));
@@ -139,8 +148,8 @@ export class Sessions<Value> {
   }
 
   /**
-   * Changes a value in one step.
-   * @param change gets a copy and returns the new value, or undefined to end the session; it must not be async
+   * Changes a session atomically.
+   * @param change a synchronous function that gets a copy and returns the new value, or undefined to delete the session
    * @returns the new value
    */
   async update(
@@ -158,16 +167,17 @@ export class Sessions<Value> {
   }
 
   /**
-   * To be waited for after SIGTERM, before the server is closed: others have all sessions and no request comes any more,
-   * or the drain time is over. Until then the instance goes on serving, and for longer while nobody else has its sessions.
-   * From then on the process ends by itself once the service's own server is closed.
+   * Await this after SIGTERM, before closing the server. It resolves when other instances have all sessions and
+   * requests have stopped, or when the drain time is over. It waits longer while this instance has the only copy of a
+   * session. The instance keeps serving meanwhile, and afterwards the process exits once the service closes its own
+   * server.
    */
   async left(): Promise<void> {
     this.#instance.isLeaving = true;
     const told = now();
     const isInTime = (): boolean => {
       const { drainMs } = this.#settings;
-      const isLast = this.#server !== undefined && this.#instance.hasWhatNobodyHas();
+      const isLast = this.#server !== undefined && this.#instance.hasOnlyCopy();
       return now() < told + (isLast ? Math.max(drainMs, LAST_MS) : drainMs);
     };
     const isNeeded = (): boolean =>
@@ -180,7 +190,7 @@ export class Sessions<Value> {
     this.#server?.unref();
   }
 
-  /** Ends taking part, at once. */
+  /** Leaves the protocol immediately, without a handoff. */
   close(): void {
     this.#server?.close();
     this.#server?.closeAllConnections();
@@ -199,7 +209,7 @@ export class Sessions<Value> {
     };
   }
 
-  /** Does something with the user's slot as soon as it may be done, in one turn of the event loop. */
+  /** Runs `act` as soon as the user's slot is accessible, in the same turn of the event loop as that check. */
   async #at<T extends object | number | undefined>(user: string, act: (slot: number) => T): Promise<T> {
     const slot = slotOf(user);
     const attempt = (): { done: T } | 'elsewhere' | undefined => {
@@ -236,20 +246,17 @@ export class Sessions<Value> {
     this.#instance.due();
     const end = await this.#instance.tickets.wait(ticket);
     if (end === 'settled') return;
-    const second = this.#instance.keeper.held(slotOf(user))?.second?.id ?? 'the second owner';
+    const second = this.#instance.keeper.held(slotOf(user))?.second?.id ?? 'the backup owner';
     const reason =
       end === 'lost'
         ? 'it has moved to another instance meanwhile'
         : `${second} has not acknowledged it for ${WAIT_MS / 1000} s`;
-    throw new SessionUnavailableError(
-      `nobody knows yet whether the session is as it was written: ${reason}`,
-      'unknown',
-    );
+    throw new SessionUnavailableError(`the outcome of the session write is unknown: ${reason}`, 'unknown');
   }
 }
 
 const UNAVAILABLE = {
   elsewhere: 'the session is at another instance',
   late: 'the session could not be reached in time',
-  full: 'too many wait for their sessions',
+  full: 'too many requests are waiting for their sessions',
 } as const;

@@ -1,34 +1,34 @@
-/** What an instance is told at its start, by its environment; read in one place, when the process begins. */
+/** An instance's settings, read from its environment at startup. */
 import { readFileSync } from 'node:fs';
 import { UserError } from '../base/errors.ts';
 import type { UserKey } from '../app/model.ts';
 import { parseKeySource } from '../protocol/request-key.ts';
 
-/** How an instance takes part in the protocol. */
+/** The settings for taking part in the handoff protocol. */
 export interface Participation {
-  /** 0 takes any free port. */
+  /** The port of the handoff API. 0 picks a free one. */
   readonly port: number;
   readonly host: string;
-  /** The same for all instances of a service, unknown to others. */
+  /** The secret that all instances of the service share. */
   readonly token: string;
-  /** This instance's id, as tables name it. */
+  /** This instance's id in tables. */
   readonly instance: string;
 }
 
 export interface SessionSettings {
-  /** Without it the instance is alone and owns everything. */
+  /** Unset for a standalone instance, which owns every slot. */
   readonly participation?: Participation;
-  /** What names a user in a request. */
+  /** The part of a request that identifies its user. */
   readonly key: UserKey;
   /** How long an unused session lives, in ms. */
   readonly idleMs: number;
-  /** How long a leaving instance may wait until others have its sessions, in ms. */
+  /** How long a draining instance may wait for others to take its sessions, in ms. */
   readonly drainMs: number;
 }
 
 const DEFAULTS = { key: 'header:x-user', idle: 15 * 60_000, drain: 10 * 60_000 };
 
-/** @throws UserError when a variable is missing or makes no sense */
+/** @throws UserError if a variable is missing or invalid */
 export function settingsFrom(env: Readonly<Record<string, string | undefined>>): SessionSettings {
   const key = parseKeySource(env['HOLDFAST_SESSION_KEY'] ?? DEFAULTS.key);
   const idleMs = milliseconds(env, 'HOLDFAST_SESSION_IDLE', DEFAULTS.idle);

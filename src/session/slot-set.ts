@@ -1,10 +1,13 @@
-/** A set of slots. A table may be about all of them, and users wait until it is followed: a `Set` of numbers takes ten times as long. */
+/**
+ * A set of slots, as an array of flags. A table can change every slot while users wait, and a `Set` of numbers takes
+ * ten times as long.
+ */
 import { SLOTS } from '../protocol/slot.ts';
 
 export class SlotSet implements Iterable<number> {
   readonly #has = new Uint8Array(SLOTS);
   #size = 0;
-  /** Where the next look begins, so that every slot has its turn when each look ends early. */
+  /** Where the next iteration starts, so that no slot starves when iterations end early. */
   #next = 0;
 
   get size(): number {
@@ -23,7 +26,7 @@ export class SlotSet implements Iterable<number> {
     this.#size -= 1;
   }
 
-  /** Each slot once, beginning with the one at which the last look was broken off. */
+  /** Yields each slot once, starting where the last iteration stopped. */
   *[Symbol.iterator](): Generator<number> {
     const began = this.#next;
     for (const [from, to] of [

@@ -1,7 +1,7 @@
-/** What one table has otherwise than another. Loops over all slots are functions of their own; see `readSlots`. */
+/** Compares tables. Each loop over all slots is a function of its own, for the reason given at `writeSlots`. */
 import { NOBODY, seatOf, type ToldTable } from '../protocol/told-table.ts';
 
-/** The incarnations of those who have copies of this owner (its incarnation). */
+/** Returns the run ids of the backup owners of this owner's slots. */
 export function secondsOf(table: ToldTable, owner: string): Set<string> {
   const self = table.members.findIndex(({ incarnation }) => incarnation === owner);
   if (self === -1) return new Set();
@@ -16,14 +16,14 @@ function markSeconds(isSecond: Uint8Array, { owners, seconds }: ToldTable, owner
     if (owners[slot] === owner) isSecond[seconds[slot] ?? 0] = 1;
 }
 
-/** The slots that have another term: whatever changes of a slot, its term does. */
+/** Returns the slots whose term differs. Every change to a slot changes its term. */
 export function changedSlots(before: Uint32Array, after: Uint32Array): number[] {
   const found: number[] = [];
   for (let at = 0; at < after.length; at += 1) if (before[at] !== after[at]) found.push(at);
   return found;
 }
 
-/** Whether it is known that nobody serves a slot any more who did before this table. */
+/** Whether the slot certainly had no living owner before this table. */
 export function isUnowned(slot: number, before: ToldTable | undefined, table: ToldTable): boolean {
   if (table.epoch === 1) return true;
   if (before?.epoch !== table.epoch - 1) return false;

@@ -1,20 +1,20 @@
 /**
- * How much an instance has, counted as it changes: it is asked for that many times a second, just while users wait, and to
- * go through all slots for it would take longer than anything else that a step of a hand-over needs.
+ * Counts an instance's slots and sessions incrementally. The controller polls them many times a second during a
+ * handoff, and scanning all slots each time would dominate a step.
  */
 import type { Hold } from './hold.ts';
 import { SlotSet } from './slot-set.ts';
 
-/** How much an instance has, for `GET /state`. */
+/** The counts for `GET /state`. */
 export interface KeeperState {
   readonly epoch: number;
   readonly owned: number;
   readonly second: number;
   readonly frozen: readonly number[];
   readonly frozenFor: number;
-  /** Slots that this instance is a member of and has not everything of. */
+  /** The slots of which this instance is a member but not complete. */
   readonly lacking: readonly number[];
-  /** Owned slots whose second owner has not got everything yet. */
+  /** The number of owned slots whose backup owner lacks a full copy. */
   readonly incomplete: number;
   readonly alone: number;
   readonly sessions: number;
@@ -27,7 +27,7 @@ export class Tally {
   #alone = 0;
   #incomplete = 0;
   readonly #lacking = new SlotSet();
-  /** Of owned slots: how many sessions are in which format. */
+  /** The number of owned sessions in each format version. */
   readonly #formats = new Map<number, number>();
 
   state(others: Pick<KeeperState, 'epoch' | 'frozen' | 'frozenFor' | 'pending'>): KeeperState {
@@ -42,14 +42,14 @@ export class Tally {
     };
   }
 
-  /** Sessions of owned slots whose format is newer than this one. */
+  /** Counts the owned sessions whose format is newer than `formatVersion`. */
   newer(formatVersion: number): number {
     let count = 0;
     for (const [format, sessions] of this.#formats) if (format > formatVersion) count += sessions;
     return count;
   }
 
-  /** To be called with `-1` before a table changes what a slot is to the instance, and with `1` after that. */
+  /** Must be called with -1 before a table changes a slot's state, and with 1 afterwards. */
   count(hold: Hold | undefined, by: 1 | -1): void {
     if (hold === undefined) return;
     if (!hold.isCurrent) {
@@ -67,20 +67,20 @@ export class Tally {
     for (const { formatVersion } of hold.sessions.values()) this.countSession(formatVersion, by);
   }
 
-  /** A session of an owned slot has come or gone. */
+  /** Records that a session was added to or removed from an owned slot. */
   countSession(formatVersion: number | undefined, by: 1 | -1): void {
     if (formatVersion !== undefined)
       this.#formats.set(formatVersion, (this.#formats.get(formatVersion) ?? 0) + by);
   }
 
-  /** The second owner of an owned slot has everything of it now, or lacks it. */
+  /** Records whether an owned slot's backup owner has a full copy. */
   setCopied(hold: Hold, isCopied: boolean): void {
     if (hold.isCopied === isCopied) return;
     hold.isCopied = isCopied;
     this.#incomplete += isCopied ? -1 : 1;
   }
 
-  /** The instance has everything of a slot now. */
+  /** Records that this instance now has every acknowledged write of a slot. */
   setCurrent(hold: Hold): void {
     hold.isCurrent = true;
     this.#lacking.delete(hold.slot);

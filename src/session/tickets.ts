@@ -1,4 +1,4 @@
-/** Those who wait until a write is acknowledged. */
+/** Tickets, on which callers wait for a write to be acknowledged. */
 import { WAIT_MS } from './timing.ts';
 import type { News } from './admission.ts';
 
@@ -12,15 +12,15 @@ interface Holder {
 export class Tickets {
   readonly #now: () => number;
   #last = 0;
-  /** In the order of `until`. */
+  /** The waiting callers, ordered by deadline. */
   readonly #holders = new Map<number, Holder>();
 
-  /** @param now ms of a clock that never goes back */
+  /** @param now a monotonic clock, in ms */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** A new ticket; `wait` for it in the same turn of the event loop. */
+  /** Returns a new ticket. Call `wait` for it in the same turn of the event loop. */
   next(): number {
     this.#last += 1;
     return this.#last;
@@ -35,7 +35,7 @@ export class Tickets {
     for (const ticket of lost) this.#end(ticket, 'lost');
   }
 
-  /** Ends the waiting of those who have waited too long. */
+  /** Resolves the tickets whose deadline has passed as `late`. */
   expire(): void {
     const now = this.#now();
     for (const [ticket, { until }] of this.#holders) {

@@ -1,13 +1,13 @@
-/** What users are told when nobody can serve them just now. */
+/** The errors and responses for a session that is temporarily unavailable. */
 import type { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 
-/** A session can't be read or written just now: to be answered with 503. */
+/** A session cannot be read or written right now. Respond with 503. */
 export class SessionUnavailableError extends Error {
   override readonly name = 'SessionUnavailableError';
-  /** `unknown`: the change was made here, and nobody knows whether it will last. */
+  /** `unknown` means that the change was made here, but may still be lost. */
   readonly outcome: 'none' | 'unknown';
-  /** By these two Express, Koa and others answer what a handler has not caught. */
+  /** Express, Koa and others use `status` and `headers` to respond to an uncaught error. */
   readonly status = 503;
   readonly headers = { 'retry-after': '1' } as const;
 
@@ -17,7 +17,7 @@ export class SessionUnavailableError extends Error {
   }
 }
 
-/** 503 as if nothing had run, unless an answer has begun: then the connection ends. */
+/** Responds with 503, or closes the connection if a response has already begun. */
 export function answerUnavailable(response: ServerResponse, reason: string): void {
   answerPlainly(response, 503, reason);
 }
@@ -32,7 +32,7 @@ export function answerPlainly(response: ServerResponse, status: number, reason: 
   response.writeHead(status, { 'content-type': 'text/plain', ...retry }).end(`${reason}\n`);
 }
 
-/** The same on a connection that was to become something else. */
+/** Rejects an upgrade request on its raw socket. */
 export function refuseUpgrade(socket: Duplex, status: 400 | 502 | 503): void {
   const reason = { 400: 'Bad Request', 502: 'Bad Gateway', 503: 'Service Unavailable' }[status];
   const retry = status === 503 ? 'Retry-After: 1\r\n' : '';

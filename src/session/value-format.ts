@@ -1,14 +1,14 @@
-/** The form of a session's value: its JSON text, its version, and the upgrade from older versions. Pure. */
+/** The format of session values: JSON encoding, versions and upgrades. Pure. */
 import { OperationError, UserError } from '../base/errors.ts';
 import type { CarriedSession } from './carried.ts';
 
-/** The longest value, in characters of JSON. */
+/** The size limit of a value, in characters of JSON. */
 const VALUE_CHARACTERS = 8 * 1024 * 1024;
 
 export interface SessionOptions<Value> {
-  /** Of the values; a whole number from 1 on, one more with each change of their form. */
+  /** The version of the values' format. It starts at 1, and increases with each change. */
   readonly formatVersion?: number;
-  /** Makes a value of this version from one of an older version. Needed from version 2 on. */
+  /** Converts a value from an older version to this one. It is required from version 2 on. */
   readonly upgrade?: (value: unknown, from: number) => Value;
 }
 
@@ -21,7 +21,7 @@ export interface Format<Value> {
 export function formatOf<Value>(options: SessionOptions<Value>): Format<Value> {
   const { formatVersion = 1, upgrade } = options;
   if (!Number.isSafeInteger(formatVersion) || formatVersion < 1) {
-    throw new UserError('formatVersion of the sessions must be a whole number from 1 on');
+    throw new UserError('formatVersion of the sessions must be a positive integer');
   }
   if (formatVersion > 1 && upgrade === undefined) {
     throw new UserError(
@@ -31,7 +31,10 @@ export function formatOf<Value>(options: SessionOptions<Value>): Format<Value> {
   return { formatVersion, upgrade };
 }
 
-/** The session in this format. A session of a newer format stays as it is. @throws OperationError */
+/**
+ * Upgrades a session to this format, and leaves a newer one unchanged.
+ * @throws OperationError
+ */
 export function upgraded<Value>(
   session: CarriedSession,
   { formatVersion, upgrade }: Format<Value>,

@@ -1,19 +1,18 @@
 /**
- * Who waits until something may be done. Everyone looks again whenever something has changed; nobody waits longer than
- * `WAIT_MS`, and no more wait at once than there is room for.
+ * A bounded queue of operations that are waiting for a slot. Each is retried after every event, for at most `WAIT_MS`.
  */
 import { WAIT_MS } from './timing.ts';
 
 const MOST = 10_000;
 const MOST_PER_SLOT = 500;
 
-/** Neither the time nor the room was enough. */
+/** Why a wait failed: it timed out, or the queue was full. */
 export type Turned = 'late' | 'full';
 
 interface Waiting {
   readonly slot: number;
   readonly until: number;
-  /** True when it is done with. */
+  /** Returns true when the operation is finished. */
   readonly attempt: () => boolean;
   readonly turn: (why: Turned) => void;
 }
@@ -23,7 +22,7 @@ export class WaitingRoom {
   #waiting: Waiting[] = [];
   readonly #perSlot = new Map<number, number>();
 
-  /** @param now ms of a clock that never goes back */
+  /** @param now a monotonic clock, in ms */
   constructor(now: () => number) {
     this.#now = now;
   }
@@ -32,7 +31,7 @@ export class WaitingRoom {
     return this.#waiting.length;
   }
 
-  /** Attempts now, and again whenever `look` is called, until there is something. */
+  /** Calls `attempt` now, and again on every `look`, until it returns a value. */
   until<T>(slot: number, attempt: () => T | undefined): Promise<T | Turned> {
     const found = attempt();
     if (found !== undefined) return Promise.resolve(found);
@@ -54,7 +53,7 @@ export class WaitingRoom {
     });
   }
 
-  /** Something has changed, or time has passed. */
+  /** Retries every waiting operation, and times out the expired ones. */
   look(): void {
     if (this.#waiting.length === 0) return;
     const waiting = this.#waiting;

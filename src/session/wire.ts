@@ -1,10 +1,10 @@
-/** Copies and imports as lines of JSON, as docs/session-handoff.md writes them. */
+/** Encodes and decodes copies and imports as NDJSON, as docs/session-handoff.md specifies. */
 import { OperationError } from '../base/errors.ts';
 import type { CarriedSession, Copy, CopyEntry, Import } from './carried.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A copy and an import name the incarnation that they are for: another may listen at its address by now. */
+/** A message with its recipient's run id, which is needed because another process may have taken over the address. */
 export interface Addressed<T> {
   readonly to: string;
   readonly body: T;
@@ -33,13 +33,13 @@ function entryLine(entry: CopyEntry): string {
   }
 }
 
-/** The value is JSON already. */
+/** The value is already JSON, so it is spliced in. */
 function sessionLine({ slot, key, text, formatVersion, unused }: CarriedSession, term?: number): string {
   const head = JSON.stringify({ slot, ...(term === undefined ? {} : { term }), key, formatVersion, unused });
   return `${head.slice(0, -1)},"value":${text}}`;
 }
 
-/** @throws OperationError when the lines are not a copy */
+/** @throws OperationError if the lines are not a valid copy */
 export async function readCopy(lines: AsyncIterable<unknown>): Promise<Addressed<Copy>> {
   let head: Fields | undefined;
   const entries: CopyEntry[] = [];
@@ -53,7 +53,7 @@ export async function readCopy(lines: AsyncIterable<unknown>): Promise<Addressed
   return { to: text(to), body };
 }
 
-/** @throws OperationError when the lines are not a whole import: its end is missing, or the number is another */
+/** @throws OperationError if the import is invalid, lacks its last line, or has the wrong count */
 export async function readImport(lines: AsyncIterable<unknown>): Promise<Addressed<Import>> {
   let head: Fields | undefined;
   let end: Fields | undefined;
@@ -113,5 +113,5 @@ function counts(value: unknown): number[] {
 }
 
 function malformed(what: string): OperationError {
-  return new OperationError(`This is not what the hand-over protocol sends: ${what}`);
+  return new OperationError(`This is not a valid handoff message: ${what}`);
 }

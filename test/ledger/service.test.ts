@@ -94,7 +94,7 @@ describe('the ledger', () => {
         '/logs/orders/entries',
         { key: 'a', payload: 'ü'.repeat(32_768) },
         413,
-        /65536 bytes, and at most 65535/,
+        /65536 bytes, and the limit is 65535/,
       ],
       ['/logs/orders/batch', { entries: [] }, 400, /1 to 1000 entries/],
       ['/logs/orders', undefined, 404, /there is no log orders yet/],
@@ -266,7 +266,10 @@ describe('the ledger', () => {
     );
     proxy.listen(port, '127.0.0.1');
     const [status, body] = await answer;
-    assert.deepEqual([status, /another process of the ledger works/.test(JSON.stringify(body))], [503, true]);
+    assert.deepEqual(
+      [status, /another ledger process is (now )?the sequencer/.test(JSON.stringify(body))],
+      [503, true],
+    );
     assert.equal((await ledgers.client('late').append('late', { key: 'a', payload: '' })).seq, 1);
     await ledgers.end('late');
     proxy.close();

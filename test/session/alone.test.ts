@@ -64,7 +64,7 @@ async function taking<Value>(
   return { sessions, url, incarnation, send };
 }
 
-/** The next table, in which one of some instances owns everything and has no second owner. */
+/** The next table, in which one of some instances owns everything and has no backup owner. */
 function owning(before: TestTable, owner: string, among: readonly Taking<unknown>[]): TestTable {
   const members = among.map(({ url, incarnation }) => ({ id: incarnation, incarnation, url, http: url }));
   return nextTable(before, members, { seat: () => ({ owner, second: undefined }) });

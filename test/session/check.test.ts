@@ -49,7 +49,7 @@ describe('holdfast session check', { concurrency: true }, () => {
   });
 
   test('a service that acknowledges a write before the copy is found out', async () => {
-    assert.match((await brokenBy('early-notes')).join(), /acknowledged: the second owner/);
+    assert.match((await brokenBy('early-notes')).join(), /acknowledged: the backup owner/);
   });
 
   test('a service that goes on with what it has handed over is found out', async () => {

@@ -203,7 +203,7 @@ export function checkConformance(name: string, start: () => Promise<Target>): vo
     },
   );
 
-  check('a write is acknowledged when the second owner has it, and not read before', async (stage) => {
+  check('a write is acknowledged when the backup owner has it, and not read before', async (stage) => {
     const { target, controller, peer, self, other } = stage;
     await controller.publish({ owner: self, second: other });
     assert.deepEqual(await (await ask(target, 'POST', '/append?n=1')).json(), [1]);

@@ -32,14 +32,14 @@ async function untilRun(process: ServiceProcess, request: string): Promise<void>
   }
 }
 
-/** An owner is killed while its second owner stands still. Gives the acknowledged writes that are lost. */
+/** An owner is killed while its backup owner stands still. Gives the acknowledged writes that are lost. */
 async function lostByCrash(service: string, acknowledgesEarly: boolean): Promise<number[]> {
   await using cluster = await TestCluster.start(['notes-1', 'notes-2'], service);
   const user = 'ann';
   const owner = ownerOf(cluster, user);
   const second = cluster.processes.find((process) => process !== owner);
   second?.child.kill('SIGSTOP');
-  // The first is sent to the second owner, who does not read it; what comes after it waits for that to be answered.
+  // The first is sent to the backup owner, who does not read it; what comes after it waits for that to be answered.
   const writes: Promise<boolean>[] = [];
   for (const n of [1, 2]) {
     const write = append(owner, user, n);
@@ -76,7 +76,7 @@ function lost(acknowledged: readonly boolean[], list: readonly number[]): number
   return acknowledged.flatMap((is, at) => (is && !list.includes(at + 1) ? [at + 1] : []));
 }
 
-test('an owner that is killed while its second owner stands still has acknowledged nothing that is lost', async () => {
+test('an owner that is killed while its backup owner stands still has acknowledged nothing that is lost', async () => {
   assert.deepEqual(await lostByCrash('notes', false), []);
 });
 

@@ -16,7 +16,7 @@ interface Stage {
   readonly cluster: TestCluster;
   readonly source: ServiceProcess;
   readonly target: ServiceProcess;
-  /** The second owner of what moves. */
+  /** The backup owner of what moves. */
   readonly second: ServiceProcess;
   /** Puts the table of the hand-over in force, told to all but these. */
   readonly flip: (...not: readonly ServiceProcess[]) => Promise<void>;
@@ -26,7 +26,7 @@ interface Stage {
 const CUTS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'the source dies before the table is published': ({ cluster, source }) => cluster.crash(source),
   'the target dies before the table is published': ({ cluster, target }) => cluster.crash(target),
-  'the second owner dies before the table is published': ({ cluster, second }) => cluster.crash(second),
+  'the backup owner dies before the table is published': ({ cluster, second }) => cluster.crash(second),
   'the controller dies before the table is published, and the next one calls it off': ({ cluster }) =>
     cluster.publish((_, row) => row),
   'the target dies before it is told the table': async ({ cluster, target, flip }) => {
@@ -52,7 +52,7 @@ const CUTS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
     source.child.kill('SIGCONT');
     await cluster.tell();
   },
-  'the target dies when it has the slots, and then the second owner': async ({
+  'the target dies when it has the slots, and then the backup owner': async ({
     cluster,
     target,
     second,

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RIGHT_MS, WAIT_MS } from '../../src/session/timing.ts';
+import { LEASE_MS, WAIT_MS } from '../../src/session/timing.ts';
 import { TestCluster, type ServiceProcess } from './support/cluster.ts';
 import { assertKept, listOf, Load, runTwice } from './support/load.ts';
 import { soak } from '../support/soak.ts';
@@ -105,15 +105,15 @@ test('an owner that was frozen while another took over answers nobody from memor
   assert.deepEqual(await listOf(cluster, user), [1, 2]);
 });
 
-test('an answer whose right has lapsed, as the second owner stood still, waits until it has come again', async () => {
+test('an answer whose right has lapsed, as the backup owner stood still, waits until it has come again', async () => {
   await using cluster = await TestCluster.start(IDS.slice(0, 2));
   const owner = all(cluster.ownerOf('cleo'));
   const second = all(cluster.processes.find((process) => process !== owner));
   const headers = { 'x-user': 'cleo' };
   const appended = await fetch(`${owner.member.http}/append?n=1`, { method: 'POST', headers });
   assert.equal(appended.status, 200);
-  // Longer than the right, which was given before the second owner stood still.
-  const slept = fetch(`${owner.member.http}/slow?ms=${RIGHT_MS + 300}`, { headers });
+  // Longer than the right, which was given before the backup owner stood still.
+  const slept = fetch(`${owner.member.http}/slow?ms=${LEASE_MS + 300}`, { headers });
   while (!owner.ran.some((line) => line.startsWith('/slow'))) await new Promise(setImmediate);
   second.child.kill('SIGSTOP');
   while (!owner.ran.some((line) => line.startsWith('/slept'))) await new Promise(setImmediate);

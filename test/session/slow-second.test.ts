@@ -1,4 +1,4 @@
-/** A second owner that gets little processor time: slow, and there. */
+/** A backup owner that gets little processor time: slow, and there. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,4 @@
-/** Appends to one log. What is appended while a request is on its way goes with the next one, all together. */
+/** Appends to one log. Entries that arrive while requests are in flight are batched into the next request. */
 import type { Receipt } from '../entry.ts';
 import { parseNewEntry, type NewEntry } from '../new-entry.ts';
 import { LedgerConflictError, LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
@@ -8,16 +8,18 @@ type Result = Receipt & { readonly status: number; readonly error?: string };
 
 interface Pending extends PromiseWithResolvers<Receipt> {
   readonly entry: NewEntry;
-  /** When it is given up; ms since the epoch. */
+  /** The deadline, in ms since the epoch. */
   readonly end: number;
 }
 
-/** Entries and characters of a request. */
+/** The limits of one request, in entries and in payload characters. */
 const MOST = 1_000;
 const MOST_CHARACTERS = 1_000_000;
-/** Requests on their way at once: what is there when a batch begins need not wait for the one after it. */
+/**
+ * The number of concurrent requests. With several in flight, entries reach the sequencer in time for its next batch.
+ */
 const AT_ONCE = 4;
-/** Until an entry is sent again whose key an open transaction has; ms. */
+/** The delay before retrying an entry whose key is held by an open transaction, in ms. */
 const PAUSE = 100;
 
 export class Appender {
@@ -82,7 +84,7 @@ export class Appender {
 
   #add(one: Pending): void {
     this.#pending.push(one);
-    // Others that are appended in the same turn go along.
+    // Deferring the send lets entries from the same tick share a request.
     queueMicrotask(() => void this.#send());
   }
 }

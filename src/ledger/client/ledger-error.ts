@@ -1,19 +1,19 @@
-/** The key was used before, with another payload. Sending it again leads to the same. */
+/** The key was already used with another payload. Retrying will not help. */
 export class LedgerConflictError extends Error {
   override readonly name = 'LedgerConflictError';
 }
 
-/** The ledger refuses the request: it is to be changed before it is sent again. */
+/** The ledger rejected the request. It must be changed before it is retried. */
 export class LedgerRefusedError extends Error {
   override readonly name = 'LedgerRefusedError';
 }
 
-/** Nobody has answered in time. What was sent may have been appended: send it again, with the same key. */
+/** The ledger did not respond in time. The entry may have been appended, so retry with the same key. */
 export class LedgerUnavailableError extends Error {
   override readonly name = 'LedgerUnavailableError';
 }
 
-/** A checkpoint or a proof does not hold. */
+/** A checkpoint or a proof is invalid. */
 export class LedgerProofError extends Error {
   override readonly name = 'LedgerProofError';
 }

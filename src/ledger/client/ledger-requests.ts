@@ -1,14 +1,14 @@
-/** Requests to the ledger that are sent until they are answered: every one of them can be sent twice. */
+/** Sends requests to the ledger with retries. Every request is idempotent. */
 import { sleep } from '../../base/sleep.ts';
 import { LedgerRefusedError, LedgerUnavailableError } from './ledger-error.ts';
 import type { Reply, Send } from './send.ts';
 
-/** Pauses between tries; ms. */
+/** The bounds of the exponential backoff, in ms. */
 const FIRST_PAUSE = 50;
 const LONGEST_PAUSE = 1_000;
 
 export interface Question {
-  /** Below LEDGER_URL, with a slash before it. */
+  /** The path below LEDGER_URL, with a leading slash. */
   readonly path: string;
   readonly method?: string;
   readonly body?: unknown;
@@ -17,7 +17,7 @@ export interface Question {
 export class LedgerRequests {
   readonly #url: string;
   readonly #send: Send;
-  /** After which a request is given up; ms. */
+  /** The total time for a request and its retries, in ms. */
   readonly timeout: number;
 
   constructor(url: string, timeout: number, send: Send) {
@@ -26,9 +26,12 @@ export class LedgerRequests {
     this.timeout = timeout;
   }
 
-  /** The answer's JSON, or its text. @throws LedgerRefusedError, LedgerUnavailableError */
+  /**
+   * Returns the response's JSON or text.
+   * @throws LedgerRefusedError, LedgerUnavailableError
+   */
   async ask<T>(question: Question, signal?: AbortSignal): Promise<T> {
-    // AbortSignal.timeout would keep a timer of each request for the whole time.
+    // AbortSignal.timeout would keep each request's timer alive for the whole timeout.
     const limit = new AbortController();
     const timer = setTimeout(() => limit.abort(), this.timeout);
     try {
@@ -54,12 +57,15 @@ export class LedgerRequests {
     }
     signal?.throwIfAborted();
     const why = reason instanceof Error ? `: ${reason.message}` : '';
-    throw new LedgerUnavailableError(`the ledger has not answered within ${this.timeout / 1_000} s${why}`, {
+    throw new LedgerUnavailableError(`the ledger did not respond within ${this.timeout / 1_000} s${why}`, {
       cause: reason,
     });
   }
 
-  /** Once. @throws LedgerRefusedError, and other errors where another try may help */
+  /**
+   * Makes one attempt.
+   * @throws LedgerRefusedError, or another error if a retry may help
+   */
   async open({ path, method = 'GET', body }: Question, signal: AbortSignal): Promise<Reply> {
     const response = await this.#send(`${this.#url}${path}`, {
       method,

@@ -1,4 +1,4 @@
-/** The application's ledger, for a service in TypeScript or JavaScript. Others use the same HTTP, see docs/ledger.md. */
+/** The ledger client for TypeScript and JavaScript. Other languages use the HTTP API in docs/ledger.md. */
 import { sleep } from '../../base/sleep.ts';
 import type { Entry, Receipt } from '../entry.ts';
 import type { Divergence } from '../divergence.ts';
@@ -11,27 +11,27 @@ import { readEvents } from './read-events.ts';
 import { sendByHttp, type Send } from './send.ts';
 
 export interface LedgerOptions {
-  /** Default: LEDGER_URL of the environment. */
+  /** The default is the environment variable LEDGER_URL. */
   readonly url?: string;
-  /** How long a request is tried; ms. */
+  /** How long a request is retried, in ms. */
   readonly timeout?: number;
-  /** By what requests are sent, such as `fetch`; default: `node:http`. */
+  /** The function that sends requests, such as `fetch`. The default uses `node:http`. */
   readonly fetch?: Send;
 }
 
 export interface LogState {
   readonly log: string;
   readonly size: number;
-  /** Of its last entry. */
+  /** The time of the last entry. */
   readonly time: string;
-  /** The key that checks its checkpoints. It is missing only for a log that has none, see the limits in docs/ledger.md. */
+  /** The key that verifies the log's checkpoints. It is missing for a log beyond the limit in docs/ledger.md. */
   readonly publicKey: string;
 }
 
 const TIMEOUT = 30_000;
 /** How long one request waits for a receipt. */
 const WAIT_SECONDS = 5;
-/** Until a broken stream is begun anew; ms. */
+/** The delay before a broken stream is reopened, in ms. */
 const PAUSE = 250;
 
 export class Ledger {
@@ -49,8 +49,8 @@ export class Ledger {
   }
 
   /**
-   * Resolves once the entry is in the log for good. The same key gives the same receipt, however often it is sent.
-   * @throws LedgerConflictError when the key has another payload, LedgerUnavailableError when nobody knows yet
+   * Resolves once the entry is durably in the log. The same key always returns the same receipt.
+   * @throws LedgerConflictError if the key has another payload, or LedgerUnavailableError if the outcome is unknown
    */
   append(log: string, entry: NewEntry): Promise<Receipt> {
     const appender = this.#appenders.get(log) ?? new Appender(this.#requests, log);
@@ -62,15 +62,17 @@ export class Ledger {
     return this.#requests.ask({ path: pathOf(log) });
   }
 
-  /** Entries from `from` on, 1,000 at most, and fewer when they are long: only an empty answer is the end. */
+  /**
+   * Returns up to 1,000 entries starting at `from`, and fewer if they are large. Only an empty result marks the end.
+   */
   async read(log: string, from = 1, limit = 1_000): Promise<Entry[]> {
     const path = pathOf(log, `/entries?from=${from}&limit=${limit}`);
     return (await this.#requests.ask<{ entries: Entry[] }>({ path })).entries;
   }
 
   /**
-   * The receipt of an entry that was submitted with the application's own data, once it has its number.
-   * @throws LedgerUnavailableError when it has none in time
+   * Waits for the receipt of an entry that was inserted in one of the application's transactions.
+   * @throws LedgerUnavailableError if it is not numbered in time
    */
   async receipt(log: string, key: string, signal?: AbortSignal): Promise<Receipt> {
     const path = pathOf(log, `/receipts/${encodeURIComponent(key)}?wait=${WAIT_SECONDS}`);
@@ -86,7 +88,10 @@ export class Ledger {
     }
   }
 
-  /** Every entry from `from` on, also those to come, until `signal` is aborted; goes on after a lost connection. */
+  /**
+   * Yields every entry starting at `from`, including future ones, until `signal` is aborted. It reconnects
+   * automatically.
+   */
   async *follow(log: string, from = 1, signal?: AbortSignal): AsyncGenerator<Entry> {
     const end = signal ?? new AbortController().signal;
     let next = from;
@@ -105,7 +110,7 @@ export class Ledger {
     }
   }
 
-  /** @param size of the log that the proof is about; default: as it is now */
+  /** Returns an inclusion proof for the log at `size` entries, by default its current size. */
   async prove(log: string, seq: number, size?: number): Promise<InclusionProof> {
     const about = size === undefined ? '' : `&size=${size}`;
     return this.#requests.ask({ path: pathOf(log, `/proof?seq=${seq}${about}`) });
@@ -117,7 +122,7 @@ export class Ledger {
     return this.#requests.ask({ path: pathOf(log, `/consistency?from=${from}${about}`) });
   }
 
-  /** Makes the ledger compare every log with its kept checkpoint now, and returns the logs that do not continue theirs. */
+  /** Makes the ledger compare every log with its stored checkpoint now, and returns those that have diverged. */
   async check(): Promise<Divergence[]> {
     return (await this.#requests.ask<{ diverged: Divergence[] }>({ path: '/check', method: 'POST' }))
       .diverged;
@@ -129,7 +134,7 @@ export class Ledger {
     });
   }
 
-  /** Takes the payload of an entry away for good; its number, time and hash stay, and every proof holds. */
+  /** Permanently erases an entry's payload. Its number, time and hash remain, so all proofs stay valid. */
   async erase(log: string, seq: number): Promise<Entry> {
     return this.#requests.ask({ path: pathOf(log, `/entries/${seq}`), method: 'DELETE' });
   }

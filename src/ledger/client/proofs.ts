@@ -1,4 +1,4 @@
-/** Checks the ledger's proofs with nothing but the log's public key. Pure. */
+/** Verifies the ledger's proofs with only the log's public key. Pure. */
 import { openCheckpoint, type Checkpoint } from '../checkpoint.ts';
 import { hasItsPayload, malformedLeafField } from '../entry-form.ts';
 import { entryLeaf, type Entry, type Receipt } from '../entry.ts';
@@ -22,8 +22,8 @@ export interface ConsistencyProof {
 }
 
 /**
- * Returns what a checkpoint says, if the owner of the key has signed it.
- * @param publicKey as `holdfast ledger key` prints it; take it from a source that you trust, not from the ledger being checked
+ * Verifies a checkpoint's signature, and returns its contents.
+ * @param publicKey as `holdfast ledger key` prints it; get it from a trusted source, not from the ledger being checked
  * @throws LedgerProofError
  */
 export function verifyCheckpoint(checkpoint: string, publicKey: string): Checkpoint {

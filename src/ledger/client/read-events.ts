@@ -1,6 +1,6 @@
 import type { Reply } from './send.ts';
 
-/** The data of server-sent events, one after the other, as the HTML standard has them. Pure but for its source. */
+/** Yields the data of each server-sent event in a response. */
 export async function* readEvents({ body }: Reply): AsyncGenerator<string> {
   if (body === null) return;
   const decoder = new TextDecoder();

@@ -1,11 +1,11 @@
 /**
- * How a request gets to the ledger. Not by `fetch` unless that is asked for: at hundreds of requests a second, what it leaves to the
- * garbage collector stops the whole service for 10 to 30 ms each second.
+ * The client's HTTP transport. It avoids `fetch` by default, because at hundreds of requests per second its garbage
+ * pauses the service for 10 to 30 ms each second.
  */
 import { request as plainRequest, type IncomingMessage } from 'node:http';
 import { request as secureRequest } from 'node:https';
 
-/** What is needed of a `Response`. */
+/** The subset of `Response` that the client uses. */
 export interface Reply {
   readonly status: number;
   readonly headers: { get(name: 'content-type'): string | null };
@@ -24,15 +24,15 @@ export type Send = (
   },
 ) => Promise<Reply>;
 
-/** A ledger that works says something sooner, also to whoever follows a log at rest; ms. */
+/** The socket's idle timeout, in ms. A working ledger sends something sooner, even to followers of an idle log. */
 const SILENCE = 60_000;
 
-/** Node's own agents keep the connections. */
+/** Node's global agents keep the connections alive. */
 export const sendByHttp: Send = async (url, { body, ...options }) => {
   const request = url.startsWith('https:') ? secureRequest : plainRequest;
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
     const sent = request(url, { ...options, timeout: SILENCE }, resolve);
-    sent.on('timeout', () => sent.destroy(new Error(`nothing has come for ${SILENCE / 1_000} s`)));
+    sent.on('timeout', () => sent.destroy(new Error(`no data was received for ${SILENCE / 1_000} s`)));
     sent.on('error', reject).end(body);
   });
   return {

@@ -1,9 +1,9 @@
-/** Whether a proof holds: the algorithms of RFC 9162, sections 2.1.3.2 and 2.1.4.2. Pure. */
+/** Verifies Merkle proofs with the algorithms of RFC 9162, sections 2.1.3.2 and 2.1.4.2. Pure. */
 import { nodeHash } from './tree-hash.ts';
 
 export interface Inclusion {
   readonly leaf: Buffer;
-  /** From 0. */
+  /** The leaf's index, counted from 0. */
   readonly index: number;
   readonly size: number;
   readonly root: Buffer;
@@ -32,7 +32,7 @@ export function isConsistent({ earlier, later, path }: Consistency): boolean {
   while (isOdd(own)) [own, last] = [half(own), half(last)];
   const sides = sidesOf(own, last, rest.length);
   if (first === undefined || sides === undefined) return false;
-  // What stands on the left belongs to the earlier tree, too.
+  // The hashes on the left also belong to the earlier tree.
   const before = rest
     .filter((_, step) => sides[step] === 'left')
     .reduce((tree, other) => nodeHash(other, tree), first);
@@ -42,7 +42,7 @@ export function isConsistent({ earlier, later, path }: Consistency): boolean {
 
 type Side = 'left' | 'right';
 
-/** On which side of its own tree each hash of a path stands; undefined when no path has this length. */
+/** Returns the side on which each hash of a path is joined, or undefined if no valid path has this length. */
 function sidesOf(index: number, lastIndex: number, length: number): Side[] | undefined {
   let [own, last] = [index, lastIndex];
   const sides: Side[] = [];

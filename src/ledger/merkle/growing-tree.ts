@@ -1,30 +1,27 @@
-/**
- * A tree to which leaves are added, of which only the complete subtrees at its edge are kept: one for each 1 in the binary
- * form of its size. Pure.
- */
+/** An append-only Merkle tree that keeps only its frontier: one complete subtree for each 1 bit of its size. Pure. */
 import { HASH_BYTES, nodeHash, rootOf } from './tree-hash.ts';
 
 export interface GrowingTree {
   readonly size: number;
-  /** The largest first. */
+  /** The roots of the complete subtrees, largest first. */
   readonly frontier: readonly Buffer[];
 }
 
-/** The root of a complete subtree of 2 ** level leaves, the `position`th of its level. */
+/** The root of a complete subtree of 2 ** level leaves, at index `position` of its level. */
 export interface TreeNode {
   readonly level: number;
   readonly position: number;
   readonly hash: Buffer;
 }
 
-/** Nodes of every so many levels are stored; what lies between is computed from at most 256 of them. */
+/** Only every eighth level is stored. The levels in between are computed from at most 256 stored nodes. */
 export const STORED_LEVELS = 8;
 
 export const EMPTY_TREE: GrowingTree = { size: 0, frontier: [] };
 
 export interface Growth {
   readonly tree: GrowingTree;
-  /** Those that have become complete, of the levels that are stored. */
+  /** The newly completed nodes of the stored levels. */
   readonly nodes: readonly TreeNode[];
 }
 
@@ -34,7 +31,7 @@ export function grow(tree: GrowingTree, leaves: readonly Buffer[]): Growth {
   let { size } = tree;
   for (const leaf of leaves) {
     let [hash, level, position] = [leaf, 0, size];
-    // Sizes are greater than what bitwise operators hold.
+    // Sizes can exceed the 32 bits of bitwise operators.
     while (position % 2 === 1) {
       hash = nodeHash(frontier.pop() ?? hash, hash);
       position = (position - 1) / 2;
@@ -47,7 +44,7 @@ export function grow(tree: GrowingTree, leaves: readonly Buffer[]): Growth {
   return { tree: { size, frontier }, nodes };
 }
 
-/** The root of a complete subtree, if it is one of those at the edge. */
+/** Returns the root of a complete subtree, if it is part of the frontier. */
 export function edgeNode(
   { size, frontier }: GrowingTree,
   level: number,
@@ -57,7 +54,7 @@ export function edgeNode(
   return frontier[position.toString(2).replaceAll('0', '').length];
 }
 
-/** With other hashes at its edge a tree could have the right root and still grow into another log. */
+/** A frontier of the wrong length could have the right root and still grow into a different log. */
 export function isWellFormed({ size, frontier }: GrowingTree): boolean {
   return frontier.length === size.toString(2).replaceAll('0', '').length;
 }

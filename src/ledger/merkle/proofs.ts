@@ -1,7 +1,7 @@
-/** Proofs of RFC 6962, sections 2.1.1 and 2.1.2, from the hashes of complete subtrees, which are asked for all at once. */
+/** Builds the proofs of RFC 6962, sections 2.1.1 and 2.1.2, and fetches the subtree hashes concurrently. */
 import { EMPTY_ROOT, nodeHash } from './tree-hash.ts';
 
-/** Gives the root of the complete subtree of 2 ** level leaves that is the `position`th of its level. */
+/** Returns the root of the complete subtree of 2 ** level leaves at index `position` of its level. */
 export type SubtreeHash = (level: number, position: number) => Promise<Buffer>;
 
 export class ProofMaker {
@@ -11,12 +11,12 @@ export class ProofMaker {
     this.#subtree = subtree;
   }
 
-  /** Of the leaves up to `size`; from `from` on, which then has to be where a subtree begins. */
+  /** Returns the root of the leaves from `from` up to `size`. A subtree must begin at `from`. */
   async root(size: number, from = 0): Promise<Buffer> {
     return size === from ? EMPTY_ROOT : this.#range(from, size);
   }
 
-  /** That the leaf `index`, from 0, is in the tree of `size` leaves. */
+  /** Proves that the leaf at `index` (from 0) is in the tree of `size` leaves. */
   async inclusion(index: number, size: number): Promise<Buffer[]> {
     const path: Promise<Buffer>[] = [];
     let [from, to] = [0, size];
@@ -30,12 +30,12 @@ export class ProofMaker {
     return Promise.all(path.reverse());
   }
 
-  /** That the tree of `size` leaves begins with that of `earlier` leaves. */
+  /** Proves that the tree of `size` leaves extends the tree of `earlier` leaves. */
   async consistency(earlier: number, size: number): Promise<Buffer[]> {
     const path: Promise<Buffer>[] = [];
     if (earlier === 0 || earlier === size) return [];
     let [from, to] = [0, size];
-    // Until what is left is a complete subtree of the earlier tree.
+    // Descend until the remaining range is a complete subtree of the earlier tree.
     while (earlier !== to) {
       const middle = from + largestPowerBelow(to - from);
       const isLeft = earlier <= middle;
@@ -43,7 +43,7 @@ export class ProofMaker {
       if (isLeft) to = middle;
       else from = middle;
     }
-    // Whoever asks has the earlier root itself, if it is that.
+    // If that subtree is the whole earlier tree, the verifier already has its root.
     if (from > 0) path.push(this.#range(from, to));
     return Promise.all(path.reverse());
   }
@@ -58,7 +58,7 @@ export class ProofMaker {
   }
 }
 
-/** The largest power of two that is less than `count`, which is at least 2. */
+/** Returns the largest power of two below `count`, which must be at least 2. */
 function largestPowerBelow(count: number): number {
   let power = 1;
   while (power * 2 < count) power *= 2;

@@ -5,10 +5,10 @@ export const HASH_BYTES = 32;
 
 const NODE = Buffer.from([1]);
 
-/** The root of no entries. */
+/** The root of an empty tree. */
 export const EMPTY_ROOT = hash('sha256', '', 'buffer');
 
-/** Of a text, in UTF-8. */
+/** Hashes the UTF-8 encoding of a leaf. */
 export function leafHash(data: string): Buffer {
   return hash('sha256', `\0${data}`, 'buffer');
 }
@@ -17,7 +17,7 @@ export function nodeHash(left: Buffer, right: Buffer): Buffer {
   return hash('sha256', Buffer.concat([NODE, left, right]), 'buffer');
 }
 
-/** The root over complete subtrees side by side, the largest first. */
+/** Returns the root over adjacent complete subtrees, given largest first. */
 export function rootOf(subtrees: readonly Buffer[]): Buffer {
   if (subtrees.length === 0) return EMPTY_ROOT;
   return subtrees.reduceRight((right, left) => nodeHash(left, right));

@@ -1,4 +1,6 @@
-/** What clients have submitted and nobody has numbered yet. Bounded: who comes to a full one is told to come again. */
+/**
+ * The in-memory queue of entries that clients have submitted. It is bounded, and clients must retry when it is full.
+ */
 import { OperationError } from '../../base/errors.ts';
 import type { Receipt } from '../entry.ts';
 import { MOST_IN_BATCH_CHARACTERS, MOST_QUEUED, MOST_QUEUED_CHARACTERS } from '../limits.ts';
@@ -13,18 +15,18 @@ export type Outcome =
   | { readonly kind: 'numbered'; readonly receipt: Receipt }
   /** The key has another payload. */
   | { readonly kind: 'conflict' }
-  /** It would start a log for whose checkpoint there is no room. */
+  /** The entry would create a log for whose checkpoint there is no room. */
   | { readonly kind: 'too-many-logs' }
   /** A transaction that is still open has submitted the same key. */
   | { readonly kind: 'busy' }
-  /** Another process numbers entries now. It may be in the database already. */
+  /** Another process is the sequencer now. The entry may already be in the database. */
   | { readonly kind: 'elsewhere' };
 
 export class QueueFull extends OperationError {}
 
-/** One that waits for its outcome. */
+/** A submission that is waiting for its outcome. */
 export interface Waiting extends Submission {
-  /** It may be in the database already: it has to be looked up before it is written. */
+  /** Whether it may already be in the database, and so must be looked up before it is written. */
   mayBeThere: boolean;
   readonly settle: (outcome: Outcome) => void;
 }
@@ -38,14 +40,17 @@ export class AppendQueue {
     return this.#waiting.length;
   }
 
-  /** All or none. @throws QueueFull */
+  /**
+   * Adds all of the submissions or none.
+   * @throws QueueFull
+   */
   add(submissions: readonly Submission[]): Promise<Outcome>[] {
     const characters = lengthOf(submissions);
     if (
       this.#waiting.length + submissions.length > MOST_QUEUED ||
       this.#characters + characters > MOST_QUEUED_CHARACTERS
     )
-      throw new QueueFull('too many entries wait to be numbered; send it again, with the same key');
+      throw new QueueFull('the queue is full; retry with the same key');
     this.#characters += characters;
     const outcomes = submissions.map(
       (submission) =>
@@ -57,7 +62,7 @@ export class AppendQueue {
     return outcomes;
   }
 
-  /** The first ones, in their order, and no more than fit into a statement; they count no more. */
+  /** Removes and returns the oldest submissions, no more than fit into one statement. */
   take(most: number): Waiting[] {
     let characters = 0;
     const end = this.#waiting.findIndex(({ payload }, index) => {
@@ -74,7 +79,7 @@ export class AppendQueue {
     this.#characters += lengthOf(taken);
   }
 
-  /** Nobody need wait for a process that will not work. */
+  /** Tells all waiting clients to retry, because this process is not the leader. */
   sendElsewhere(): void {
     const waiting = this.#waiting.splice(0);
     this.#characters = 0;

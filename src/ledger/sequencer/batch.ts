@@ -1,10 +1,10 @@
 /**
- * One transaction that numbers entries: those that applications have submitted in transactions of their own, and then those that
- * clients wait for.
+ * One transaction that numbers entries: first those that applications have inserted in their own transactions, and then
+ * those that HTTP clients are waiting for.
  *
- * The sequencer's row is locked before anything is read. So the snapshot, which begins with the first plain read, has all that
- * the batches before it have committed, and whatever was acknowledged before another entry was submitted is in it when that one
- * is. A locking read would be no snapshot, and skips entries.
+ * The sequencer's row is locked before anything is read. The snapshot begins with the first plain read, so it contains
+ * all earlier batches. If it contains an entry, it also contains everything that was acknowledged before that entry was
+ * submitted. A locking read would not be a snapshot, and could skip entries.
  */
 import { randomBytes } from 'node:crypto';
 import { OperationError } from '../../base/errors.ts';
@@ -17,21 +17,21 @@ import { bufferOf, text, type Row, type Statements } from './ledger-session.ts';
 import { numberEntries, type Head, type HeadChange, type Numbered } from './number-entries.ts';
 import { insertItems, moveHeads, unqueue, unqueueFree, writeEntries } from './write-statements.ts';
 
-/** Another sequencer works now. */
+/** Another sequencer has taken over. */
 export class LeaseLost extends OperationError {}
 
-/** The head of a log is not what this sequencer has left: somebody else has written it. */
+/** A log's head differs from what this sequencer last wrote. */
 export class HeadMoved extends OperationError {}
 
 export interface BatchInput {
   readonly epoch: number;
-  /** Microseconds since 1970. */
+  /** The time in microseconds since 1970. */
   readonly now: number;
-  /** Taken from the queue before the batch begins. */
+  /** The submissions that were taken from the queue before the batch began. */
   readonly waiting: readonly Waiting[];
-  /** How many submitted rows it takes at most. */
+  /** The maximum number of inserted rows to number. */
   readonly most: number;
-  /** Rows that somebody has locked are numbered, too, and stay marked as queued until they are free. */
+  /** Whether to skip locked rows when clearing `queued`. They are still numbered, and are cleared by a later batch. */
   readonly passesOverLocked: boolean;
 }
 
@@ -56,7 +56,7 @@ export type TreeCheck = (log: string, tree: GrowingTree) => boolean;
 
 export class BatchWriter {
   readonly #session: Statements;
-  /** As this sequencer has left them; nobody else writes them while the epoch is its own. */
+  /** The heads as this sequencer last wrote them. No other process writes them during its epoch. */
   readonly #heads = new Map<string, Head>();
 
   readonly #isTrusted: TreeCheck;
@@ -67,12 +67,12 @@ export class BatchWriter {
   }
 
   /**
-   * Commits, or throws. Whether a commit of which no answer came has worked is not known: then the same entries have to be
-   * looked up, by `mayBeThere`.
+   * Commits a batch, or throws. If the commit got no response, its outcome is unknown, and the caller must set
+   * `mayBeThere` on the entries.
    */
   async write(input: BatchInput): Promise<BatchResult> {
     const submitted = await this.#begin(input);
-    // Those that wait must come after what was submitted before them, and more of that may be there.
+    // HTTP entries must come after all earlier inserted rows, and a full batch means that there may be more of those.
     const waiting = submitted.length === input.most ? [] : input.waiting;
     const found = await findSubmitted(
       this.#session,
@@ -82,7 +82,7 @@ export class BatchWriter {
     const queued = submitted.filter(({ isNumbered }) => !isNumbered);
     const contents = [...queued, ...fresh];
     await this.#readHeads(new Set(contents.map(({ log }) => log)));
-    // The server stores what is new while the hashes are computed.
+    // The server stores the new items while the hashes are computed.
     const ids = this.#insert(fresh);
     const salts = randomBytes(contents.length * SALT_BYTES).toString('hex');
     const { epoch, now } = input;
@@ -95,7 +95,7 @@ export class BatchWriter {
     return { outcomes: outcomesOf(waiting, new Map([...found, ...numbered(contents, entries)])), heads };
   }
 
-  /** @returns what applications have committed; what is numbered may still be marked as queued */
+  /** Returns the rows that applications have committed, including numbered ones that are still flagged as queued. */
   async #begin({ epoch, most }: BatchInput): Promise<Submitted[]> {
     const [, locked, rows] = await this.#session.all([
       'START TRANSACTION',
@@ -128,7 +128,7 @@ export class BatchWriter {
       });
     const changed = unknown.find((log) => !this.#isTrusted(log, this.#heads.get(log)?.tree ?? EMPTY_TREE));
     if (changed !== undefined)
-      throw new HeadMoved(`the log ${changed} was written by somebody else than its sequencer`);
+      throw new HeadMoved(`the log ${changed} was modified by something other than its sequencer`);
   }
 
   async #insert(fresh: readonly Content[]): Promise<number[]> {
@@ -142,9 +142,9 @@ export class BatchWriter {
     heads: readonly HeadChange[],
   ): Promise<void> {
     const results = await this.#session.all([...writeEntries(items, entries, heads), moveHeads(heads)]);
-    // The condition holds as long as the lock does; where a lock is not enough, as on Galera, it is what fences.
+    // This cannot fail while the row lock holds. On Galera, where locks are local, it is the fence.
     if (results.at(-1) !== heads.length)
-      throw new HeadMoved('the ledger was written by somebody else than its sequencer');
+      throw new HeadMoved('the ledger was modified by something other than its sequencer');
   }
 
   async #unqueue(submitted: readonly Submitted[], passesOverLocked: boolean): Promise<void> {
@@ -158,7 +158,7 @@ function rowsOf(result: readonly Row[] | number | undefined): readonly Row[] {
   return typeof result === 'object' ? result : [];
 }
 
-/** The same key may come twice at once. */
+/** Removes duplicate keys, which can arrive in the same batch. */
 function firstOfEach(waiting: readonly Waiting[]): Waiting[] {
   const first = new Map<string, Waiting>();
   for (const one of waiting) {
@@ -176,7 +176,7 @@ function numbered(contents: readonly Content[], entries: readonly Numbered[]): [
   });
 }
 
-/** Whoever has none goes on waiting: its number comes with a later batch. */
+/** A submission without an outcome keeps waiting, and is numbered by a later batch. */
 function outcomesOf(
   waiting: readonly Waiting[],
   receipts: ReadonlyMap<string, Found>,

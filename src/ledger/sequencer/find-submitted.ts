@@ -1,17 +1,17 @@
-/** Looks keys up that may be there already: a client has sent them again, or nobody knows what has become of a commit. */
+/** Looks up keys that may already exist, because a client has retried or a commit's outcome is unknown. */
 import { payloadHash, timeText, type Receipt } from '../entry.ts';
 import { entryTable, itemTable } from '../table-names.ts';
 import type { Outcome, Submission } from './append-queue.ts';
 import { bufferOf, text, type Row, type Statements } from './ledger-session.ts';
 
 export interface Found {
-  /** None while it is submitted, but not numbered. */
+  /** Unset while the entry is inserted but not numbered. */
   readonly receipt?: Receipt;
-  /** Whether it was submitted with this payload, as far as that can still be told. */
+  /** Whether the entry was submitted with this payload, as far as that can still be determined. */
   readonly isSame: (payload: string) => boolean;
 }
 
-/** By `keyOf`. */
+/** The result's keys come from `keyOf`. */
 export async function findSubmitted(
   session: Statements,
   submissions: readonly Submission[],
@@ -31,7 +31,7 @@ function found(row: Row): [string, Found] {
   const hash = bufferOf(row['payload_hash']).toString('hex');
   const { salt } = row;
   const receipt = { log, seq: Number(row['seq']), time: timeText(Number(row['time'])), key, hash };
-  // Of a payload that was erased nobody knows what it was.
+  // An erased payload cannot be compared, so it matches anything.
   const isSame = (other: string): boolean =>
     !Buffer.isBuffer(salt) || payloadHash(salt.toString('hex'), other) === hash;
   return [keyOf({ log, key }), { receipt, isSame }];
@@ -43,7 +43,7 @@ export function judge({ payload }: Submission, found: Found | undefined): Outcom
   return found.receipt && { kind: 'numbered', receipt: found.receipt };
 }
 
-/** No log has a line break in its name. */
+/** The result is unambiguous, because a log's name cannot contain a newline. */
 export function keyOf({ log, key }: Pick<Submission, 'log' | 'key'>): string {
   return `${log}\n${key}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Which sequencer works, by the clock of the database. The lease only keeps the others from trying: what fences them is the
- * epoch, which grows with each holder and which each batch compares under a lock.
+ * Leader election among sequencers, by the database's clock. The lease only avoids contention. The fence is the epoch,
+ * which increases with each holder, and which each batch checks under a lock.
  */
 import { sequencerTable } from '../table-names.ts';
 import { text, type Statements } from './ledger-session.ts';
@@ -10,25 +10,25 @@ export interface Lease {
 }
 
 export interface Holder {
-  /** The same after a restart, which then takes over from itself at once. */
+  /** The name is stable across restarts, so a restarted holder regains its lease immediately. */
   readonly name: string;
-  /** Where its clients reach it. */
+  /** The URL at which other processes reach the holder. */
   readonly address: string;
 }
 
-/** How long a silent holder keeps it; s. It is renewed much more often. */
+/** The lease's duration, in seconds. It is renewed much more often. */
 const LASTS = 4;
 export const RENEW_EVERY = 1_000;
 
 const until = `until = UTC_TIMESTAMP(6) + INTERVAL ${LASTS} SECOND`;
 
-/** Takes it if it is free. @returns the address of who has it otherwise */
+/** Takes the lease if it is free, and otherwise returns the holder's address. */
 export async function takeLease(
   session: Statements,
   { name, address }: Holder,
 ): Promise<Lease | { readonly heldAt: string }> {
   const isFree = `(until < UTC_TIMESTAMP(6) OR holder = ${text(name)})`;
-  // A look does not stand in the way of who has it.
+  // A plain read comes first, because it does not block the holder.
   const [row] = await session.rows(
     `SELECT address, ${isFree} AS is_free FROM ${sequencerTable} WHERE id = 1`,
   );
@@ -51,14 +51,14 @@ export async function renewLease(session: Statements, { epoch }: Lease): Promise
   return (await session.change(patiently(renewed))) === 1;
 }
 
-/** Lets another one take over at once. */
+/** Releases the lease, so that another sequencer can take over immediately. */
 export async function giveLeaseUp(session: Statements, { epoch }: Lease): Promise<void> {
   await session.change(
     patiently(`UPDATE ${sequencerTable} SET until = UTC_TIMESTAMP(6) WHERE id = 1 AND epoch = ${epoch}`),
   );
 }
 
-/** Another sequencer that writes just now has the row locked, and is waited for. */
+/** Lets a statement wait for the row lock, which another sequencer holds during its batch. */
 function patiently(statement: string): string {
   return `SET STATEMENT innodb_lock_wait_timeout = 8 FOR ${statement}`;
 }

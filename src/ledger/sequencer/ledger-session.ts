@@ -1,37 +1,40 @@
-/** The one connection by which a sequencer writes. */
+/** The single connection through which a sequencer writes. */
 import { createConnection, type Connection, type ResultSetHeader, type RowDataPacket } from 'mysql2/promise';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import { connectionOptions } from '../../database/connection-url.ts';
 import { isWithoutGalera, SYNCED_READS } from '../galera-reads.ts';
 
-/** After so long the server counts as lost, whatever has become of the statement; ms. */
+/** After this many ms the connection counts as lost, and the statement's outcome is unknown. */
 const STATEMENT_TIMEOUT = 10_000;
 
-/** What the server says when a row that somebody else has locked is not waited for. */
+/** The error for a locked row when the lock timeout is 0. */
 const LOCKED = 'ER_LOCK_WAIT_TIMEOUT';
 const DUPLICATE = 'ER_DUP_ENTRY';
 const DEADLOCK = 'ER_LOCK_DEADLOCK';
 
 /**
- * A batch waits for nobody's transaction but that of another sequencer: an application that keeps one open must not hold up the
+ * A batch waits only for another sequencer's transaction, so that an application's open transaction cannot block the
  * log.
  */
 const SETTINGS = [
   'SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ',
-  // `text` relies on it that a backslash is a character as any other.
+  // `text` relies on backslashes having no special meaning.
   "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_BACKSLASH_ESCAPES'",
-  // A sequencer that is frozen in the middle of a batch must not hold its lock for ever; s.
+  // The idle timeout (in seconds) releases the lock of a sequencer that freezes during a batch.
   'SET SESSION autocommit = 1, innodb_lock_wait_timeout = 0, unique_checks = 1, idle_transaction_timeout = 5',
 ];
 
 export type Row = Readonly<Record<string, unknown>>;
 
-/** Carries statements out, one after the other, on one connection. */
+/** Runs statements in order on one connection. */
 export interface Statements {
-  /** Several in one round trip; none after the first that fails. @returns rows, or how many rows it was about, of each */
+  /**
+   * Runs several statements in one round trip, up to the first failure. Returns the rows or the affected-row count of
+   * each.
+   */
   all(statements: readonly string[]): Promise<readonly (readonly Row[] | number)[]>;
   rows(sql: string): Promise<readonly Row[]>;
-  /** @returns how many rows the statement was about */
+  /** Returns the number of affected rows. */
   change(sql: string): Promise<number>;
 }
 
@@ -48,7 +51,7 @@ export class LedgerSession implements Statements {
       enableKeepAlive: true,
       trace: false,
       multipleStatements: true,
-      // Values are in the statements already: looking for places for them would take longer than the rest.
+      // The statements already contain their values, and scanning them for placeholders would be the slowest step.
       queryFormat: (sql) => sql,
     });
     // A lost connection also fails the statement that is running, or the next one.
@@ -83,7 +86,7 @@ export class LedgerSession implements Statements {
     return results.map((result) => (Array.isArray(result) ? result : result.affectedRows));
   }
 
-  /** Ends it at once; what it has not committed is rolled back. */
+  /** Closes the connection immediately, which rolls back any open transaction. */
   close(): void {
     this.connection.destroy();
   }
@@ -93,31 +96,35 @@ export function isLocked(error: unknown): boolean {
   return errorCode(error) === LOCKED;
 }
 
-/** Nothing was written, and another try finds what was in the way: a key that is there, or on Galera a faster node. */
+/**
+ * Whether a batch lost a race, to a duplicate key or to another Galera node. Nothing was written, so it can be retried.
+ */
 export function isOvertaken(error: unknown): boolean {
   const code = errorCode(error);
   return code === DUPLICATE || code === DEADLOCK;
 }
 
-/** A refusal that leaves the connection as it is. Whatever else fails: nobody knows what has become of the statement. */
+/**
+ * Whether the server rejected the statement and the connection is intact. After any other error the outcome is unknown.
+ */
 export function isRefusal(error: unknown): boolean {
   if (!(error instanceof Error) || !('errno' in error) || !('fatal' in error || 'sqlState' in error))
     return false;
   return !('fatal' in error && error.fatal === true) && 'sqlState' in error;
 }
 
-/** Bytes in hex as a value in a statement. */
+/** Formats hex digits as a binary SQL literal. */
 export function bytes(hex: string): string {
   return `x'${hex}'`;
 }
 
-/** A text as a value in a statement: only a quote could end it, and is doubled. */
+/** Formats a string as an SQL literal. With NO_BACKSLASH_ESCAPES, only quotes need escaping. */
 export function text(value: string): string {
   return `'${value.replaceAll("'", "''")}'`;
 }
 
-/** A column as what the table says it is. */
+/** Checks that a binary column's value is a Buffer. */
 export function bufferOf(value: unknown): Buffer {
   if (Buffer.isBuffer(value)) return value;
-  throw new OperationError('the ledger has found a column that holds no bytes');
+  throw new OperationError('a binary column of the ledger has a value of another type');
 }

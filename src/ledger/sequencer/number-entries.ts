@@ -1,12 +1,12 @@
-/** Gives entries their numbers and times, and adds them to the trees of their logs. Pure. */
+/** Assigns numbers and times to entries, and adds them to their logs' trees. Pure. */
 import { entryLeaf, payloadHash, SALT_BYTES, timeWriter } from '../entry.ts';
 import { EMPTY_TREE, grow, type GrowingTree, type TreeNode } from '../merkle/growing-tree.ts';
 
-/** How far a log is. */
+/** The current end of a log. */
 export interface Head {
-  /** Of the sequencer that has written it last. */
+  /** The epoch of the sequencer that wrote it last. */
   readonly epoch: number;
-  /** Of the last entry; microseconds since 1970. */
+  /** The time of the last entry, in microseconds since 1970. */
   readonly time: number;
   readonly tree: GrowingTree;
 }
@@ -17,9 +17,9 @@ export interface Numbered {
   readonly log: string;
   readonly seq: number;
   readonly time: number;
-  /** RFC 3339, as everybody reads it. */
+  /** The time in RFC 3339, as clients see it. */
   readonly timeText: string;
-  /** Hex. */
+  /** The salt and the hash are in hex. */
   readonly salt: string;
   readonly hash: string;
 }
@@ -32,7 +32,7 @@ export interface HeadChange {
 }
 
 export interface Numbering {
-  /** In the order of the submissions. */
+  /** The entries, in the order of the submissions. */
   readonly entries: readonly Numbered[];
   readonly heads: readonly HeadChange[];
 }
@@ -40,9 +40,9 @@ export interface Numbering {
 export interface Circumstances {
   readonly heads: ReadonlyMap<string, Head>;
   readonly epoch: number;
-  /** Microseconds since 1970. */
+  /** The time in microseconds since 1970. */
   readonly now: number;
-  /** At least 16 random bytes for each submission; hex. */
+  /** At least 16 random bytes for each submission, in hex. */
   readonly salts: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The one who gives the numbers, or waits until the one who does is gone. What has queued while a batch was committed is the
- * next batch. It holds on to nothing: after any failure it begins anew with what the database says.
+ * Numbers entries while it holds the lease, and otherwise stands by. Entries that arrive during one commit form the
+ * next batch. After any failure it starts again from the state in the database.
  */
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
@@ -19,11 +19,11 @@ import type { HeadChange } from './number-entries.ts';
 export type SequencerState =
   | { readonly state: 'starting' }
   | { readonly state: 'leading' }
-  /** Another one works. */
+  /** Another process is the leader. */
   | { readonly state: 'standby'; readonly leader: string }
-  /** Only people can go on: a log is not what it was. */
+  /** A log has diverged from its checkpoint, and an operator must intervene. */
   | { readonly state: 'halted'; readonly problem: string }
-  /** The database does not answer, or refuses. */
+  /** The database is unreachable or rejects statements. */
   | { readonly state: 'away'; readonly problem: string };
 
 export interface SequencerParts {
@@ -32,23 +32,23 @@ export interface SequencerParts {
   readonly queue: AppendQueue;
   readonly reader: LogReader;
   readonly guard: LogGuard;
-  /** Milliseconds since 1970, with a fraction. */
+  /** Returns fractional milliseconds since 1970. */
   readonly clock: () => number;
   readonly onState: (state: SequencerState) => void;
   readonly onCommit: (heads: readonly HeadChange[]) => void;
 }
 
-/** Entries of a batch; more gain nothing. */
+/** The batch sizes for HTTP entries and for inserted rows. Larger batches are no faster. */
 const MOST_AT_ONCE = 1_000;
 const MOST_SUBMITTED = 500;
-/** How often applications' own submissions are looked for: while there are some, and otherwise; ms. */
-const LOOK_AGAIN = 5;
-const LOOK_AT_REST = 100;
-/** How long after the last one it is looked often; ms. */
+/** The polling intervals for rows that applications have inserted, while busy and while idle, in ms. */
+const BUSY_POLL_MS = 5;
+const IDLE_POLL_MS = 100;
+/** How long polling stays fast after the last entry, in ms. */
 const BUSY_FOR = 5_000;
-/** Until the next try to become the one that works; ms. */
+/** The delay between attempts to become the leader, in ms. */
 const TRY_AGAIN = 250;
-/** How often a batch is tried whose keys turn out to be there. */
+/** The number of attempts at a batch that loses a race. */
 const TRIES = 3;
 
 export class Sequencer {
@@ -59,7 +59,7 @@ export class Sequencer {
     this.#parts = parts;
   }
 
-  /** Until `signal` is aborted. */
+  /** Runs until `signal` is aborted. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#serve(signal).catch((error: unknown) => {
@@ -94,7 +94,7 @@ export class Sequencer {
     }
   }
 
-  /** Many logs take a while, in which nobody else is to try. */
+  /** Checks the logs while renewing the lease, because many logs can take longer than it lasts. */
   async #check(session: LedgerSession, lease: Lease): Promise<void> {
     const { guard, reader } = this.#parts;
     const renew = setInterval(() => void renewLease(session, lease).catch(() => undefined), RENEW_EVERY);
@@ -105,7 +105,7 @@ export class Sequencer {
     }
   }
 
-  /** @returns whether it goes on leading after another check */
+  /** Returns true if a check is due, after which it continues to lead. */
   async #lead(session: LedgerSession, lease: Lease, signal: AbortSignal): Promise<boolean> {
     const { queue, guard, clock } = this.#parts;
     const writer = new BatchWriter(session, (log, tree) => guard.trusts(log, tree));
@@ -118,7 +118,7 @@ export class Sequencer {
       const isDue = queue.length > 0 || (await isSubmitted(session));
       if (isDue) busyAt = clock();
       const hasWritten = isDue && (await this.#number(session, writer, lease));
-      if (!hasWritten) await queue.next(clock() - busyAt < BUSY_FOR ? LOOK_AGAIN : LOOK_AT_REST);
+      if (!hasWritten) await queue.next(clock() - busyAt < BUSY_FOR ? BUSY_POLL_MS : IDLE_POLL_MS);
       if (guard.isCheckDue) return true;
     }
     return false;
@@ -138,7 +138,7 @@ export class Sequencer {
       await this.#write(round, { epoch, waiting, passesOverLocked: false });
       return round.hasWritten;
     } catch (error) {
-      // A commit of which no answer came may have worked.
+      // A commit without a response may have succeeded.
       for (const one of left) one.mayBeThere = true;
       throw error;
     } finally {
@@ -146,7 +146,7 @@ export class Sequencer {
     }
   }
 
-  /** Whoever is locked out by an open transaction is found by halves, so that the others need not wait for it. */
+  /** Bisects the batch to find entries whose key an open transaction holds, so that the others need not wait. */
   async #write(round: Round, input: Omit<BatchInput, 'now' | 'most'>): Promise<void> {
     const { waiting, passesOverLocked } = input;
     try {
@@ -185,7 +185,7 @@ export class Sequencer {
 interface Round {
   readonly session: LedgerSession;
   readonly writer: BatchWriter;
-  /** Those without an outcome. */
+  /** The submissions that have no outcome yet. */
   readonly left: Set<Waiting>;
   hasWritten: boolean;
 }

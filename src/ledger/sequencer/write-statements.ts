@@ -1,10 +1,10 @@
-/** The statements by which a batch writes. */
+/** The SQL statements with which a batch writes. */
 import { encodeFrontier } from '../merkle/growing-tree.ts';
 import { entryTable, headTable, itemTable, nodeTable } from '../table-names.ts';
 import { bytes, text, type Statements } from './ledger-session.ts';
 import { NEW_HEAD, type HeadChange, type Numbered } from './number-entries.ts';
 
-/** What clients wait for was never queued. */
+/** HTTP entries are numbered in the same transaction, so they are inserted with `queued = 0`. */
 export function insertItems(
   items: readonly { readonly log: string; readonly key: string; readonly payload: string }[],
 ): string {
@@ -12,7 +12,7 @@ export function insertItems(
   return `INSERT INTO ${itemTable} (log, entry_key, queued, payload) VALUES ${values.join()} RETURNING id`;
 }
 
-/** The entries of `items`, and what their trees keep. */
+/** Returns the statements that insert the entries, their tree nodes, and the heads of new logs. */
 export function writeEntries(
   items: readonly number[],
   entries: readonly Numbered[],
@@ -39,7 +39,7 @@ export function writeEntries(
   ];
 }
 
-/** Changes each head that is as it was; the others are not counted. */
+/** Returns a compare-and-swap of the heads. Its affected-row count omits any head that has changed. */
 export function moveHeads(heads: readonly HeadChange[]): string {
   const changes = heads.map(({ log, before, after }) => [
     log,
@@ -60,15 +60,15 @@ export function moveHeads(heads: readonly HeadChange[]): string {
      SET h.epoch = j.epoch, h.size = j.size, h.time = j.time, h.frontier = UNHEX(j.frontier)`;
 }
 
-/** One look-up a row: whatever reads more would also wait for the rows of open transactions between them. */
+/** Uses one primary key lookup per row, because a range scan would also wait for open transactions' rows. */
 export function unqueue(ids: readonly number[]): string {
   return `UPDATE JSON_TABLE('${JSON.stringify(ids)}', '$[*]' COLUMNS (id BIGINT UNSIGNED PATH '$')) j
     STRAIGHT_JOIN ${itemTable} i FORCE INDEX (PRIMARY) ON i.id = j.id SET i.queued = 0`;
 }
 
-/** Leaves a row alone that somebody has locked. */
+/** Clears `queued` unless the row is locked. */
 export async function unqueueFree(session: Statements, id: number): Promise<void> {
-  // The server takes a lock that is not waited for at all for a failure, also where it is passed over.
+  // With a lock timeout of 0, the server fails the statement even with SKIP LOCKED.
   const free = await session.rows(
     `SET STATEMENT innodb_lock_wait_timeout = 1 FOR SELECT id FROM ${itemTable} WHERE id = ${id} FOR UPDATE SKIP LOCKED`,
   );

@@ -1,13 +1,13 @@
-/** What a request of the ledger is answered. */
+/** The ledger's HTTP responses. */
 
 export interface Answer {
   readonly status: number;
-  /** Text as it is; whatever else as JSON. */
+  /** A string is sent as text, and anything else as JSON. */
   readonly body: unknown;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** A request that is refused, with what to do about it. */
+/** An error that becomes an HTTP response. */
 export class Refused extends Error {
   readonly answer: Answer;
 
@@ -17,7 +17,7 @@ export class Refused extends Error {
   }
 }
 
-/** Seconds after which it is worth another try. */
+/** Returns an error that tells the client to retry after one second. */
 export function later(status: 429 | 503, error: string): Refused {
   return new Refused(status, error, { 'retry-after': '1' });
 }

@@ -1,6 +1,6 @@
 /**
- * Sends a log as server-sent events. Entries come from the database a page at a time, and the next page is read when the client
- * has taken the last, so a slow client keeps little in memory and holds nobody up.
+ * Streams a log as server-sent events. The next page is read only when the client has consumed the last, so a slow
+ * client uses little memory and blocks no other.
  */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';

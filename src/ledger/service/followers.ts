@@ -1,6 +1,6 @@
 /**
- * Reads the database for everybody who follows a log. A follower at the end of its log costs no query, followers at the same
- * entry share one, and only a few run at once, so any number of them leaves connections for other requests.
+ * Shares database reads among all followers. A follower at the end of its log costs no query, and followers at the same
+ * entry share one. Only a few queries run at once, so followers never exhaust the connections.
  */
 import { sleep } from '../../base/sleep.ts';
 import type { Entry } from '../entry.ts';
@@ -38,7 +38,7 @@ export class Followers {
   }
 
   noteSize(log: string, size: number): void {
-    // A poll may answer after a later commit was noted.
+    // A poll's result may arrive after a later commit was noted.
     this.#sizes.set(log, Math.max(size, this.#sizes.get(log) ?? 0));
     for (const { next, wake } of this.#waiters.get(log) ?? []) if (next <= size) wake();
   }
@@ -61,7 +61,7 @@ export class Followers {
     return hasEntry();
   }
 
-  /** The entries from `next` on. */
+  /** Returns a page of entries starting at `next`. */
   page(log: string, next: number): Promise<Entry[]> {
     const name = `${log}\n${next}`;
     const running = this.#reads.get(name);

@@ -1,4 +1,4 @@
-/** Passes what is to be written or signed on to the process that numbers entries, which a client need not know. */
+/** Forwards appends and signing requests to the leader, so that clients can use any ledger process. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { request } from 'node:http';
 import { later } from './answer.ts';
@@ -6,18 +6,18 @@ import { later } from './answer.ts';
 /** A leader answers every request within 10 s, unless it hangs or its node is gone. */
 const SILENT_LEADER_MS = 12_000;
 const FORWARDED = 'x-holdfast-forwarded';
-/** The secret part of LEDGER_URL, for whoever cannot have it in a path that others write down. */
+/** An alternative to the secret in the path, for requests through proxies that log paths. */
 export const TOKEN_HEADER = 'x-holdfast-ledger-token';
 
-/** These need the key or the origin of a log: `/logs/LOG` and the paths below it that are named here. */
+/** The paths that need a log's key or origin. */
 const SIGNED = /^logs\/[^/]+(?:\/(?:checkpoint|proof|consistency))?$/;
 
-/** A request is passed on only once, or two processes that take each other for the leader would go on for ever. */
+/** A request is forwarded only once, or two processes that each took the other for the leader would loop forever. */
 export function isToForward({ method, headers }: IncomingMessage, path: readonly string[]): boolean {
   return headers[FORWARDED] === undefined && (method === 'POST' || SIGNED.test(path.join('/')));
 }
 
-/** @throws Refused when nobody answers there */
+/** @throws HttpError if the leader does not respond */
 export async function forward(
   incoming: IncomingMessage,
   response: ServerResponse,
@@ -42,8 +42,7 @@ export async function forward(
     timeout: SILENT_LEADER_MS,
   });
   outgoing.once('timeout', () => outgoing.destroy(new Error('timed out')));
-  const failed = (): void =>
-    reject(later(503, 'the process that numbers entries does not answer; send it again, with the same key'));
+  const failed = (): void => reject(later(503, 'the sequencer is not responding; retry with the same key'));
   outgoing.once('error', failed);
   outgoing.once('response', (answer) => {
     response.writeHead(answer.statusCode ?? 503, answer.headers);

@@ -1,7 +1,7 @@
-/** What clients can ask of the ledger, apart from following a log. */
+/** The ledger's HTTP routes, except the one for following a log. */
 import { LogChanged } from '../divergence.ts';
 import type { Receipt } from '../entry.ts';
-import { CheckpointNotKept, type LogGuard } from '../guard.ts';
+import { CheckpointNotStored, type LogGuard } from '../guard.ts';
 import type { LogReader } from '../log-reader.ts';
 import type { Rejection } from '../new-entry.ts';
 import { QueueFull, type AppendQueue, type Outcome, type Submission } from '../sequencer/append-queue.ts';
@@ -21,17 +21,17 @@ export interface RouteParts {
 
 export interface Asked {
   readonly method: string;
-  /** Below that of LEDGER_URL, without slashes around it. */
+  /** The path segments below LEDGER_URL. */
   readonly path: readonly string[];
   readonly query: URLSearchParams;
-  /** Parsed JSON. */
+  /** Reads and parses the JSON body. */
   readonly body: () => Promise<unknown>;
 }
 
-/** How long a client waits for its number at most; ms. */
-const ANSWER_WITHIN = 10_000;
-/** So often a receipt is looked for although nobody has told of anything: another process may number entries; ms. */
-const LOOK_EVERY = 250;
+/** The longest time that a client waits for a response, in ms. */
+const RESPONSE_TIMEOUT_MS = 10_000;
+/** The polling interval for a receipt, in ms. Polling is needed because another process may be the sequencer. */
+const RECEIPT_POLL_MS = 250;
 const MOST_READ = 1_000;
 
 export class LedgerRoutes {
@@ -43,14 +43,14 @@ export class LedgerRoutes {
     this.#prover = new Prover(parts.reader, parts.guard);
   }
 
-  /** @throws Refused */
+  /** @throws HttpError */
   async answer(asked: Asked): Promise<Answer> {
     try {
       return await (asked.method === 'POST' && asked.path.join('/') === 'check'
         ? this.#check()
         : this.#route(asked));
     } catch (error) {
-      if (error instanceof CheckpointNotKept) throw later(503, error.message);
+      if (error instanceof CheckpointNotStored) throw later(503, error.message);
       if (!(error instanceof LogChanged)) throw error;
       void this.#parts.guard.requestCheck();
       throw new Refused(409, error.message);
@@ -137,18 +137,19 @@ export class LedgerRoutes {
   async #outcomes(submissions: readonly Submission[]): Promise<Outcome[]> {
     const state = this.#parts.state();
     if (state.state === 'halted') throw later(503, state.problem);
-    if (state.state === 'standby') throw later(503, `another process of the ledger works: ${state.leader}`);
+    if (state.state === 'standby')
+      throw later(503, `another ledger process is the sequencer: ${state.leader}`);
     try {
       return await inTime(
         Promise.all(this.#parts.queue.add(submissions)),
-        'the database is slow or away: it is not known yet whether this was appended; send it again, with the same key',
+        'the database is slow or unavailable, so the entry may or may not be appended; retry with the same key',
       );
     } catch (error) {
       throw error instanceof QueueFull ? later(429, error.message) : error;
     }
   }
 
-  /** Each result of a batch says by itself what has become of its entry. */
+  /** Each entry of a batch has its own status. */
   #resultOf(outcome: Outcome | undefined): { readonly status: number; readonly [key: string]: unknown } {
     switch (outcome?.kind) {
       case 'numbered':
@@ -163,11 +164,11 @@ export class LedgerRoutes {
       case 'elsewhere':
         return {
           status: 503,
-          error: 'another process of the ledger works now; send it again, with the same key',
+          error: 'another ledger process is now the sequencer; retry with the same key',
         };
       case 'busy':
       case undefined:
-        return { status: 503, error: 'a transaction that is still open has the same key; send it again' };
+        return { status: 503, error: 'an open transaction has the same key; try again' };
     }
   }
 
@@ -189,17 +190,17 @@ export class LedgerRoutes {
     return this.#entry(log, seq);
   }
 
-  /** @param wait seconds that it may take until the entry has its number */
+  /** @param wait how long to wait for the entry to be numbered, in seconds */
   async #receipt(log: string, key: string, wait: number): Promise<Answer> {
     const { queue, reader, news } = this.#parts;
-    const end = Date.now() + Math.min(wait * 1_000, ANSWER_WITHIN);
+    const end = Date.now() + Math.min(wait * 1_000, RESPONSE_TIMEOUT_MS);
     queue.wake();
     let receipt: Receipt | undefined;
     const look = async (): Promise<'later' | 'over'> => {
       receipt = await reader.receipt(log, key);
       return receipt === undefined && Date.now() < end ? 'later' : 'over';
     };
-    await news.watch(log, look, () => Math.min(LOOK_EVERY, Math.max(0, end - Date.now())));
+    await news.watch(log, look, () => Math.min(RECEIPT_POLL_MS, Math.max(0, end - Date.now())));
     if (receipt !== undefined) return { status: 200, body: receipt };
     throw new Refused(404, `the log ${log} has no entry with this key yet`);
   }
@@ -212,7 +213,7 @@ export class LedgerRoutes {
     return { status: 200, body: await make(await this.#view(log, numberIn(query, 'size'))) };
   }
 
-  /** Only the process that numbers entries has compared the logs with their checkpoints, so only it signs. */
+  /** Only the leader has compared the logs with their checkpoints, so only it signs. */
   #view(log: string, size: number | undefined): Promise<LogView> {
     const state = this.#parts.state();
     if (state.state === 'leading') return this.#prover.view(log, size);
@@ -224,10 +225,10 @@ export class LedgerRoutes {
   }
 }
 
-/** @throws Refused with `lateMessage` when the work takes too long */
+/** @throws HttpError with `lateMessage` if the work takes too long */
 async function inTime<T>(work: Promise<T>, lateMessage: string): Promise<T> {
   const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => late.reject(later(503, lateMessage)), ANSWER_WITHIN);
+  const timer = setTimeout(() => late.reject(later(503, lateMessage)), RESPONSE_TIMEOUT_MS);
   try {
     return await Promise.race([work, late.promise]);
   } finally {
@@ -236,7 +237,7 @@ async function inTime<T>(work: Promise<T>, lateMessage: string): Promise<T> {
 }
 
 function nothingHere(): Refused {
-  return new Refused(404, 'there is nothing here; docs/ledger.md says what can be asked');
+  return new Refused(404, 'no such route; docs/ledger.md describes the API');
 }
 
 function numberIn(query: URLSearchParams, name: string): number | undefined {
@@ -244,7 +245,7 @@ function numberIn(query: URLSearchParams, name: string): number | undefined {
   return text === null ? undefined : wholeNumber(text, name);
 }
 
-/** @throws Refused */
+/** @throws HttpError */
 export function wholeNumber(text: string, what: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
   throw new Refused(400, `${what}: expected a whole number`);

@@ -1,10 +1,11 @@
 /**
- * The ledger over HTTP. The first part of each path is a secret, which LEDGER_URL has: whoever knows it may write, in any
- * language, without a header. What is asked through others who write paths down has it in a header instead.
+ * The ledger's HTTP server. The first path segment is a secret that LEDGER_URL contains, so clients in any language
+ * need no authentication header. Requests through proxies that log paths send it in a header instead.
  */
 import { isUtf8 } from 'node:buffer';
 import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
 import { MOST_REQUEST_BYTES } from '../limits.ts';
 import { Refused, type Answer } from './answer.ts';
@@ -16,11 +17,11 @@ import { logNamed } from './submissions.ts';
 export interface ServerParts extends Pick<Followed, 'followers'> {
   readonly routes: LedgerRoutes;
   readonly token: string;
-  /** How the sequencer is, for whoever looks after it. */
+  /** Returns the sequencer's state, for health checks. */
   readonly state: () => { readonly isReady: boolean; readonly [key: string]: unknown };
-  /** Where entries are numbered, when that is another process. */
+  /** Returns the leader's URL if that is another process. */
   readonly leader: () => string | undefined;
-  readonly log: (text: string) => void;
+  readonly log: Log;
   readonly signal: AbortSignal;
 }
 
@@ -28,10 +29,10 @@ export function ledgerServer(parts: ServerParts): Server {
   return createServer((request, response) => {
     void respond(request, response, parts).catch((error: unknown) => {
       if (error instanceof Refused) return send(response, error.answer);
-      parts.log(`a request has failed: ${messageOf(error)}`);
+      parts.log(`a request failed: ${messageOf(error)}`, 'error');
       send(response, {
         status: 503,
-        body: { error: 'the database does not answer; try again' },
+        body: { error: 'the database is not responding; try again' },
         headers: { 'retry-after': '1' },
       });
     });
@@ -55,7 +56,10 @@ async function respond(
   send(response, await parts.routes.answer({ method, path, query, body: () => jsonOf(request) }));
 }
 
-/** The parts of the path behind the secret one. @throws Refused */
+/**
+ * Checks the secret, and returns the path segments after it.
+ * @throws HttpError
+ */
 function allowedPath({ headers }: IncomingMessage, pathname: string, token: string): string[] {
   const words = pathname.split('/').slice(1).map(decoded);
   const { [TOKEN_HEADER]: inHeader } = headers;
@@ -69,7 +73,7 @@ function sendState(response: ServerResponse, parts: ServerParts): void {
   send(response, { status: isReady ? 200 : 503, body: state });
 }
 
-/** A client that has lost its connection says which event it had last. */
+/** A reconnecting client resumes after its `Last-Event-ID`. */
 function follow(
   request: IncomingMessage,
   response: ServerResponse,
@@ -124,7 +128,7 @@ function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    throw new Refused(400, 'the path has a % that means nothing');
+    throw new Refused(400, 'the path has invalid percent-encoding');
   }
 }
 

@@ -1,4 +1,4 @@
-/** What a ledger process is told at its start, by its environment. */
+/** The settings of a ledger process, from its environment. */
 import { readFileSync } from 'node:fs';
 import { UserError } from '../../base/errors.ts';
 
@@ -6,17 +6,17 @@ export interface LedgerSettings {
   readonly databaseUrl: string;
   readonly host: string;
   readonly port: number;
-  /** Where the other processes reach this one. */
+  /** The URL at which other ledger processes reach this one. */
   readonly address: string;
-  /** Names this process among those of the application. */
+  /** The name of this process, unique within the application. */
   readonly instance: string;
   readonly app: string;
   readonly token: string;
-  /** The seed of the key that signs. */
+  /** The seed of the signing key. */
   readonly seed: string;
 }
 
-/** @throws UserError for what is missing */
+/** @throws UserError if a variable is missing */
 export function ledgerSettings(env: Readonly<Record<string, string | undefined>>): LedgerSettings {
   const required = (name: string): string => {
     const value = env[name];
@@ -36,7 +36,7 @@ export function ledgerSettings(env: Readonly<Record<string, string | undefined>>
   };
 }
 
-/** An IPv6 address stands in brackets there. */
+/** URLs need brackets around an IPv6 address. */
 function inUrl(host: string): string {
   return host.includes(':') ? `[${host}]` : host;
 }

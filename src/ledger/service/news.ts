@@ -1,4 +1,4 @@
-/** Tells those who follow a log that it has grown. */
+/** Notifies waiting requests that a log has grown. */
 
 interface Listener {
   readonly log: string;
@@ -15,8 +15,8 @@ export class News {
   }
 
   /**
-   * Calls `look` again and again: at once as long as it says so, and otherwise when the log has grown since the look began, or
-   * after `pause` ms. Ends when it says `over`.
+   * Calls `look` until it returns `over`. After `again` it repeats immediately. After `later` it waits until the log
+   * has grown since that call began, or for `pause` ms.
    */
   async watch(
     log: string,

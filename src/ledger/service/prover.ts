@@ -32,7 +32,10 @@ export class Prover {
     this.#guard = guard;
   }
 
-  /** @param wanted the size; by default all entries. @throws Refused */
+  /**
+   * @param wanted the size, by default that of the whole log
+   * @throws HttpError
+   */
   async view(log: string, wanted?: number): Promise<LogView> {
     const committed = (await this.#reader.head(log))?.size ?? 0;
     const tree = this.#guard.treeOf(log);
@@ -42,7 +45,10 @@ export class Prover {
     return this.#viewOf(log, wanted);
   }
 
-  /** `verify` reads only as far as a checkpoint goes, so rows beyond the head are looked for here. @throws Refused, LogChanged */
+  /**
+   * `verify` reads only up to a checkpoint's size, so rows beyond the head are detected here.
+   * @throws HttpError, LogChanged
+   */
   async checkedCheckpoint(view: LogView): Promise<string> {
     if (await this.#reader.endsAtHead(view.log)) return this.#checkpoint(view);
     throw new LogChanged(
@@ -59,7 +65,7 @@ export class Prover {
     );
   }
 
-  /** @throws Refused, LogChanged */
+  /** @throws HttpError, LogChanged */
   async inclusion(view: LogView, seq = view.size): Promise<InclusionProof> {
     const { log, size, proofs } = view;
     if (seq < 1 || seq > size)
@@ -75,7 +81,7 @@ export class Prover {
     return { receipt: receiptOf(log, entry), path: path.map(encoded), checkpoint };
   }
 
-  /** @throws Refused, LogChanged */
+  /** @throws HttpError, LogChanged */
   async consistency(view: LogView, earlier = 0): Promise<ConsistencyProof> {
     const { log, size, tree, proofs } = view;
     if (earlier > size)

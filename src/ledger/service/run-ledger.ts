@@ -1,7 +1,8 @@
-/** One process of the ledger: a sequencer, and the ways to it and to the logs. */
+/** Runs one ledger process: a sequencer and its HTTP server. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
+import type { Log, LogLevel } from '../../base/log.ts';
 import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { signingKey } from '../checkpoint.ts';
@@ -16,14 +17,14 @@ import { ledgerServer } from './ledger-server.ts';
 import type { LedgerSettings } from './ledger-settings.ts';
 import { News } from './news.ts';
 
-/** How long an unused connection is kept; ms. */
+/** The keep-alive timeout, in ms. */
 const KEEP_ALIVE = 65_000;
 
-/** Until `signal` is aborted. */
+/** Runs until `signal` is aborted. */
 export async function runLedger(
   settings: LedgerSettings,
   checkpoints: CheckpointStore,
-  log: (text: string) => void,
+  log: Log,
   signal: AbortSignal,
 ): Promise<void> {
   const { databaseUrl: url, host, port, address, instance, app } = settings;
@@ -46,9 +47,9 @@ export async function runLedger(
       news.tell(heads.map((head) => head.log));
     },
     onState: (next) => {
-      if (!isDeepStrictEqual(state, next)) log(describe(next));
+      if (!isDeepStrictEqual(state, next)) log(describe(next), LEVELS[next.state]);
       state = next;
-      // From now on requests are passed on; those that came before are sent again.
+      // New requests are forwarded from now on, and clients retry the queued ones.
       if (next.state === 'standby') queue.sendElsewhere();
     },
   });
@@ -62,7 +63,7 @@ export async function runLedger(
     signal,
     state: () => ({ isReady: ['leading', 'standby'].includes(state.state), ...state }),
   });
-  // A client that sends again on a connection that is being closed would have to do so twice.
+  // A long timeout avoids retries caused by closing a connection just as a client reuses it.
   server.keepAliveTimeout = KEEP_ALIVE;
   server.listen(port, host);
   await once(server, 'listening');
@@ -79,7 +80,7 @@ interface Keeping {
   readonly guard: LogGuard;
   readonly checkpoints: CheckpointStore;
   readonly state: () => SequencerState;
-  readonly log: (text: string) => void;
+  readonly log: Log;
 }
 
 /** Saves checkpoints and publishes a halt, until the signal is aborted. */
@@ -99,30 +100,38 @@ async function keepCheckpoints(
   };
   while (!signal.aborted) {
     const problem = await update().then(() => '', messageOf);
-    if (problem !== '' && problem !== logged) log(problem);
+    if (problem !== '' && problem !== logged) log(problem, 'warn');
     logged = problem;
     await sleep(checkpoints.saveEveryMs, signal);
   }
-  await guard.save().catch((error: unknown) => log(messageOf(error)));
+  await guard.save().catch((error: unknown) => log(messageOf(error), 'warn'));
 }
 
 async function end(server: Server): Promise<void> {
   const closed = once(server, 'close');
   server.close();
   server.closeIdleConnections();
-  // Whoever still waits has no outcome to wait for.
+  // Requests that are still waiting will never get an outcome.
   setTimeout(() => server.closeAllConnections(), 500).unref();
   await closed;
 }
 
+const LEVELS: Readonly<Record<SequencerState['state'], LogLevel>> = {
+  starting: 'info',
+  leading: 'info',
+  standby: 'info',
+  away: 'warn',
+  halted: 'error',
+};
+
 function describe(state: SequencerState): string {
   switch (state.state) {
     case 'starting':
-      return 'starts';
+      return 'starting';
     case 'leading':
-      return 'numbers entries';
+      return 'leading: this process is the sequencer';
     case 'standby':
-      return `waits: ${state.leader} numbers entries`;
+      return `standing by: ${state.leader} is the sequencer`;
     case 'halted':
     case 'away':
       return state.problem;

@@ -1,26 +1,32 @@
-/** Reads what clients want to append. Pure. */
+/** Parses the bodies of append requests. Pure. */
 import { LOG_NAME, MOST_IN_REQUEST, MOST_LOG_CHARACTERS } from '../limits.ts';
 import { parseNewEntry, type Rejection } from '../new-entry.ts';
 import type { Submission } from '../sequencer/append-queue.ts';
 import { Refused } from './answer.ts';
 
-/** @throws Refused */
+/** @throws HttpError */
 export function logNamed(text: string): string {
   if (text.length <= MOST_LOG_CHARACTERS && LOG_NAME.test(text)) return text;
   throw new Refused(
     400,
-    `a log's name has at most ${MOST_LOG_CHARACTERS} characters: a-z, 0-9 and . _ - behind the first one`,
+    `a log's name has at most ${MOST_LOG_CHARACTERS} characters: a-z, 0-9, and . _ - after the first`,
   );
 }
 
-/** Reads one entry: `{ "key": "...", "payload": "..." }`. @throws Refused */
+/**
+ * Parses one entry: `{ "key": "...", "payload": "..." }`.
+ * @throws HttpError
+ */
 export function submissionOf(log: string, value: unknown): Submission {
   const entry = parseNewEntry(value);
   if ('error' in entry) throw new Refused(entry.status, entry.error);
   return { log, ...entry };
 }
 
-/** Reads `{ "entries": [...] }`. Each entry is judged by itself, because they may be those of different users. @throws Refused */
+/**
+ * Parses `{ "entries": [...] }`. Each entry is validated separately, because they may belong to different users.
+ * @throws HttpError
+ */
 export function submissionsOf(log: string, value: unknown): (Submission | Rejection)[] {
   const { entries } = Object(value) as { readonly entries?: unknown };
   if (!Array.isArray(entries) || entries.length === 0 || entries.length > MOST_IN_REQUEST)

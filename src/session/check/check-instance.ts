@@ -8,18 +8,18 @@ import { sessionRules } from './session-rules.ts';
 import { ask, readState, RuleBroken, Stage, type CheckedInstance } from './stage.ts';
 
 export interface Verdict extends Pick<Rule, 'id' | 'rule' | 'section'> {
-  /** `skipped`: it needs requests of users. */
+  /** `skipped` means that the rule needs user requests, and none was given. */
   readonly result: 'kept' | 'broken' | 'skipped';
-  /** What was found instead. */
+  /** What was observed instead. */
   readonly found?: string;
 }
 
 const RULES = [...firstRules, ...tableRules, ...sessionRules, ...requestRules];
 
 /**
- * The verdicts, each as it is found. The instance has to be one that knows no table, and no use afterwards.
- * @param host where it can reach this process
- * @throws OperationError when it does not answer, UserError when it is in use
+ * Yields a verdict for each rule. The instance must not have a table yet, and is unusable afterwards.
+ * @param host the address at which the instance can reach this process
+ * @throws OperationError if the instance does not respond, or UserError if it is in use
  */
 export async function* checkInstance(
   checked: CheckedInstance,
@@ -28,12 +28,12 @@ export async function* checkInstance(
 ): AsyncGenerator<Verdict> {
   const state = readState(
     await ask(checked, 'GET', '/state').catch((cause: unknown) => {
-      throw new OperationError(`no instance answers at ${checked.url}`, { cause });
+      throw new OperationError(`no instance responds at ${checked.url}`, { cause });
     }),
   );
   if (state.epoch > 0)
     throw new UserError(
-      `the instance at ${checked.url} knows a table, so it is in use: start one for the check alone, without a controller`,
+      `the instance at ${checked.url} already has a table, so it is in use: start a separate one for the check, without a controller`,
     );
   await using other = await OtherInstance.start(host, checked.token);
   const stage = new Stage(checked, other, state);
@@ -52,13 +52,13 @@ async function verdictOf({ id, rule, section, needsUsers, check }: Rule, stage: 
     const problems = stage.other.problems.slice(known);
     return problems.length === 0
       ? { ...about, result: 'kept' }
-      : { ...about, result: 'broken', found: `it sends what is malformed: ${problems.join('; ')}` };
+      : { ...about, result: 'broken', found: `it sent a malformed request: ${problems.join('; ')}` };
   } catch (error) {
     if (error instanceof RuleBroken) return { ...about, result: 'broken', found: error.message };
-    // No answer, or none in time.
+    // `fetch` reports a network failure as a TypeError.
     const isOfExchange =
       error instanceof TypeError || (error instanceof Error && error.name === 'TimeoutError');
     if (!isOfExchange) throw error;
-    return { ...about, result: 'broken', found: `no answer: ${error.message}` };
+    return { ...about, result: 'broken', found: `no response: ${error.message}` };
   }
 }

@@ -1,17 +1,17 @@
-/** Rules about the form of questions and answers, and about tables. */
+/** The rules about the API's format and about tables. */
 import { encodeToldTable, decodeToldTable } from '../../protocol/table-form.ts';
 import type { Rule } from './rule.ts';
 import { ask, expect, expectSame, lines } from './stage.ts';
 
-const INTERFACE = 'The interface of an instance';
-const TABLE = 'PUT /table, from the controller or another instance; GET /table';
+const INTERFACE = 'The instance API';
+const TABLE = 'PUT /table and GET /table';
 const STATE = 'GET /state';
 
-/** Before any table. */
+/** The rules that apply before the first table. */
 export const firstRules: readonly Rule[] = [
   {
     id: 'token',
-    rule: 'answers 401 to whoever has not the token',
+    rule: 'returns 401 to a request without the token',
     section: INTERFACE,
     async check({ checked: { url } }) {
       expect(await ask({ url, token: 'another token, which is wrong' }, 'GET', '/state'), 401);
@@ -19,7 +19,7 @@ export const firstRules: readonly Rule[] = [
   },
   {
     id: 'state-before-table',
-    rule: 'says in its state that it has nothing while it knows no table',
+    rule: 'reports an empty state before the first table',
     section: STATE,
     async check(stage) {
       const { epoch, owned, second, alone, incomplete, sessions, pending, frozen, frozenFor, lacking } =
@@ -31,7 +31,7 @@ export const firstRules: readonly Rule[] = [
   },
   {
     id: 'no-table',
-    rule: 'answers 404 to GET /table while it knows none',
+    rule: 'returns 404 to GET /table before the first table',
     section: TABLE,
     async check(stage) {
       expect(await stage.ask('GET', '/table'), 404);
@@ -39,7 +39,7 @@ export const firstRules: readonly Rule[] = [
   },
   {
     id: 'malformed',
-    rule: 'answers 400 to what is malformed',
+    rule: 'returns 400 to a malformed request',
     section: INTERFACE,
     async check(stage) {
       for (const [method, path, body] of [
@@ -56,7 +56,7 @@ export const firstRules: readonly Rule[] = [
 export const tableRules: readonly Rule[] = [
   {
     id: 'table',
-    rule: 'takes a table, also twice, and owns what it says',
+    rule: 'accepts a table, even twice, and owns the assigned slots',
     section: TABLE,
     async check(stage) {
       const table = stage.next({ owner: stage.self });
@@ -69,7 +69,7 @@ export const tableRules: readonly Rule[] = [
   },
   {
     id: 'older-table',
-    rule: 'answers 409 with its epoch to an older table, and keeps the newer one',
+    rule: 'returns 409 with its epoch to an older table, and keeps the newer one',
     section: TABLE,
     async check(stage) {
       const older = stage.next({ owner: stage.self });
@@ -79,7 +79,7 @@ export const tableRules: readonly Rule[] = [
   },
   {
     id: 'shown-table',
-    rule: 'shows the newest table as it was told',
+    rule: 'returns the newest table as it received it',
     section: TABLE,
     async check(stage) {
       await stage.publish({ owner: stage.self });
@@ -93,7 +93,7 @@ export const tableRules: readonly Rule[] = [
   },
   {
     id: 'unknown-changes',
-    rule: 'refuses changes of a table that it does not know, with 400 or 412',
+    rule: 'rejects a delta against an unknown table with 400 or 412',
     section: TABLE,
     async check(stage) {
       const { epoch } = stage;
@@ -106,7 +106,7 @@ export const tableRules: readonly Rule[] = [
   },
   {
     id: 'earlier-life',
-    rule: 'owns nothing by a table that names its id with another incarnation',
+    rule: 'owns nothing in a table that has its id with another run id',
     section: TABLE,
     async check(stage) {
       await stage.publish({ owner: { ...stage.self, incarnation: 'an earlier life of it' } });

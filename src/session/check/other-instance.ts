@@ -1,4 +1,7 @@
-/** The second instance of a check: takes imports and copies as docs/session-handoff.md says, and answers when it is told to. */
+/**
+ * The peer instance in a check. It accepts imports and copies as docs/session-handoff.md describes, and can delay its
+ * responses.
+ */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -7,13 +10,13 @@ import type { CarriedSession, Copy } from '../carried.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { readCopy, readImport } from '../wire.ts';
 
-/** What it has been copied of a slot. */
+/** Its replica of one slot. */
 interface Copied {
   isComplete: boolean;
   readonly sessions: Map<string, string>;
 }
 
-/** A user's request that was forwarded to it. */
+/** A user request that was forwarded to it. */
 export interface Forwarded {
   readonly under: string | undefined;
   readonly hasToken: boolean;
@@ -28,11 +31,11 @@ export class OtherInstance implements AsyncDisposable {
   readonly member: Member;
   readonly imported = new Map<string, CarriedSession>();
   readonly forwarded: Forwarded[] = [];
-  /** What it was sent that the page does not allow. */
+  /** The protocol violations that it has received. */
   readonly problems: string[] = [];
-  /** The sequence of each copy, those without entries included. */
+  /** The sequence numbers of all copies, including heartbeats. */
   readonly sequences: number[] = [];
-  /** The newest table, as it is told; set by who publishes it. */
+  /** The newest table in its encoded form, which the harness sets. */
   table: { readonly epoch: number; readonly text: string } = { epoch: 0, text: '' };
   readonly #copied = new Map<number, Copied>();
   readonly #server: Server;
@@ -49,14 +52,14 @@ export class OtherInstance implements AsyncDisposable {
     });
   }
 
-  /** @param host where the instance that is checked can reach this one */
+  /** @param host the address at which the checked instance can reach this one */
   static async start(host: string, token: string): Promise<OtherInstance> {
     const server = createServer().listen(0, host);
     await once(server, 'listening');
     return new OtherInstance(server, host, token);
   }
 
-  /** The JSON of a session that it has a copy of, once it has the whole slot. */
+  /** Returns the JSON of a replicated session, once the slot's full copy is complete. */
   copyOf(slot: number, key: string): string | undefined {
     const copied = this.#copied.get(slot);
     return copied?.isComplete === true ? copied.sessions.get(key) : undefined;
@@ -66,7 +69,7 @@ export class OtherInstance implements AsyncDisposable {
     this.#copied.clear();
   }
 
-  /** From now on copies are taken and not answered. */
+  /** Keeps accepting copies, but withholds the responses until `giveAnswers`. */
   holdAnswers(): void {
     this.#held ??= [];
   }
@@ -98,8 +101,7 @@ export class OtherInstance implements AsyncDisposable {
     const route = `${request.method} ${request.url}`;
     const isProtocol = ['GET /table', 'PUT /table', 'POST /copy', 'POST /import'].includes(route);
     if (!isProtocol) return this.#forwarded(request);
-    if (request.headers.authorization !== `Bearer ${this.#token}`)
-      throw new Error('it comes without the token');
+    if (request.headers.authorization !== `Bearer ${this.#token}`) throw new Error('the token is missing');
     if (route === 'POST /copy') return this.#takeCopy((await readCopy(jsonLines(request))).body);
     if (route === 'POST /import') {
       const { slots, sessions } = (await readImport(jsonLines(request))).body;
@@ -148,7 +150,7 @@ export class OtherInstance implements AsyncDisposable {
     }
   }
 
-  /** Of a slot without its whole nothing is kept. */
+  /** Applies an entry, or rejects it if no full copy of the slot has begun. */
   #begun(slot: number, term: number, refused: Map<number, number>, keep: (copied: Copied) => unknown): void {
     const copied = this.#copied.get(slot);
     if (copied === undefined) refused.set(slot, term);

@@ -1,17 +1,19 @@
-/** Rules about requests of users: what was acknowledged is kept, and nobody is answered by two. */
+/** The rules about user requests: acknowledged writes are kept, and only one instance serves a user. */
 import { sleep } from '../../base/sleep.ts';
 import type { Rule } from './rule.ts';
 import { expectSame, RuleBroken, until, type Answer, type Stage } from './stage.ts';
 
-/** Who has not answered by then waits, as it should. A slow instance is never blamed for it; ms. */
+/**
+ * A request without a response after this many ms counts as waiting. A slow instance therefore never fails the check.
+ */
 const WAITS_FOR = 1_000;
 
-/** A request that changes a session. Its answer is looked at later, so it never rejects. */
+/** Sends a request that changes a session. It never rejects, because the result is awaited only later. */
 function write({ checked }: Stage, user: string): Promise<Answer> {
   if (checked.users === undefined) throw new Error('no request of a user is known');
   return checked.users.write(user).catch((error: unknown) => {
     const text = error instanceof Error ? error.message : String(error);
-    return { status: 0, text: `no answer: ${text}`, retryAfter: null };
+    return { status: 0, text: `no response: ${text}`, retryAfter: null };
   });
 }
 
@@ -22,25 +24,28 @@ function expectDone({ status, text }: Answer): void {
 
 async function expectWaiting(request: Promise<Answer>, why: string): Promise<void> {
   const answer = await Promise.race([request, sleep(WAITS_FOR)]);
-  if (answer !== undefined) throw new RuleBroken(`${why}, but it was answered at once with ${answer.status}`);
+  if (answer !== undefined)
+    throw new RuleBroken(`${why}, but the request completed immediately with ${answer.status}`);
 }
 
 export const requestRules: readonly Rule[] = [
   {
     id: 'acknowledged',
-    rule: 'answers a write only when the second owner has it',
-    section: 'Writing',
+    rule: 'acknowledges a write only once the backup owner has it',
+    section: 'Writes',
     needsUsers: true,
     async check(stage) {
       const { key, slot } = stage.newUser();
       await stage.own([], stage.other.member);
       expectDone(await write(stage, key));
       if (stage.other.copyOf(slot, key) === undefined)
-        throw new RuleBroken('the second owner did not have the session when the first write was answered');
+        throw new RuleBroken(
+          'the backup owner did not have the session when the first write was acknowledged',
+        );
       stage.other.holdAnswers();
       try {
         const second = write(stage, key);
-        await expectWaiting(second, 'the second owner has not answered');
+        await expectWaiting(second, 'the backup owner has not responded');
         stage.other.giveAnswers();
         expectDone(await second);
       } finally {
@@ -50,7 +55,7 @@ export const requestRules: readonly Rule[] = [
   },
   {
     id: 'frozen-requests',
-    rule: 'lets requests of a slot wait that it has handed over, and forwards them then',
+    rule: 'holds requests for a slot that it is handing off, and then forwards them',
     section: 'Requests',
     needsUsers: true,
     async check(stage) {
@@ -69,23 +74,23 @@ export const requestRules: readonly Rule[] = [
   },
   {
     id: 'frozen-for-second',
-    rule: 'acknowledges no write between the import by a new second owner and the table that names it',
-    section: 'POST /hand-over, from the controller to the owner',
+    rule: 'acknowledges no write between the import by a new backup owner and the table that names it',
+    section: 'POST /hand-over',
     needsUsers: true,
     async check(stage) {
       const { key, slot } = stage.newUser();
       await stage.own([]);
       await stage.handOver(slot, 'second');
       const late = write(stage, key);
-      await expectWaiting(late, 'the new second owner has only what was there before');
+      await expectWaiting(late, 'the new backup owner does not have this write');
       await stage.publish({ owner: stage.self, second: stage.other.member });
       expectDone(await late);
-      await until('the second owner has the write', () => stage.other.copyOf(slot, key) !== undefined);
+      await until('the backup owner has the write', () => stage.other.copyOf(slot, key) !== undefined);
     },
   },
   {
     id: 'nobody',
-    rule: 'answers 503 with Retry-After when nobody owns the slot',
+    rule: 'returns 503 with Retry-After for an unowned slot',
     section: 'Requests',
     needsUsers: true,
     async check(stage) {

@@ -1,14 +1,14 @@
 import type { Stage } from './stage.ts';
 
-/** One thing that docs/session-handoff.md asks of an instance. Rules are checked in order, on one instance. */
+/** One requirement of docs/session-handoff.md. Rules are checked in order, on the same instance. */
 export interface Rule {
-  /** For programs; stays the same. */
+  /** A stable identifier for programs. */
   readonly id: string;
-  /** What an instance does that keeps it, in a sentence without its full stop. */
+  /** What a conforming instance does, as a sentence without its subject or full stop. */
   readonly rule: string;
-  /** Where the page says so. */
+  /** The heading under which the page states it. */
   readonly section: string;
-  /** It is about requests of users, which not every check can send. */
+  /** Whether the check needs user requests, which are optional. */
   readonly needsUsers?: boolean;
   /** @throws RuleBroken */
   readonly check: (stage: Stage) => Promise<void>;

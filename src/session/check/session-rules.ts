@@ -1,12 +1,12 @@
-/** Rules about sessions that are sent: hand-overs, imports and copies. */
+/** The rules about handoffs, imports and copies. */
 import { slotOf } from '../../protocol/slot.ts';
 import type { Rule } from './rule.ts';
 import { expect, expectSame, until, type Stage } from './stage.ts';
 
-const TABLE = 'PUT /table, from the controller or another instance; GET /table';
-const HAND_OVER = 'POST /hand-over, from the controller to the owner';
-const IMPORT = 'POST /import, from the owner to another instance';
-const COPY = 'POST /copy, from an owner to the second owner';
+const TABLE = 'PUT /table and GET /table';
+const HAND_OVER = 'POST /hand-over';
+const IMPORT = 'POST /import';
+const COPY = 'POST /copy';
 
 function expectValue(stage: Stage, found: unknown): void {
   expectSame('the session', JSON.parse(stage.checked.value), found);
@@ -15,7 +15,7 @@ function expectValue(stage: Stage, found: unknown): void {
 export const sessionRules: readonly Rule[] = [
   {
     id: 'import',
-    rule: 'keeps what it imports, and hands it over as it was',
+    rule: 'stores imported sessions, and hands them off unchanged',
     section: IMPORT,
     async check(stage) {
       const { key } = stage.newUser();
@@ -26,7 +26,7 @@ export const sessionRules: readonly Rule[] = [
   },
   {
     id: 'import-refused',
-    rule: 'keeps nothing of an import that is not complete, is too late, or is for another instance',
+    rule: 'stores nothing of an import that is incomplete, too late, or for another instance',
     section: IMPORT,
     async check(stage) {
       const { key } = stage.newUser();
@@ -53,7 +53,7 @@ export const sessionRules: readonly Rule[] = [
   },
   {
     id: 'frozen',
-    rule: 'keeps a slot frozen that it has handed over, until a table comes',
+    rule: 'keeps an exported slot frozen until a table arrives',
     section: HAND_OVER,
     async check(stage) {
       const { key, slot } = stage.newUser();
@@ -68,29 +68,29 @@ export const sessionRules: readonly Rule[] = [
   },
   {
     id: 'copy',
-    rule: 'copies whole slots to a second owner, and says when that has them',
+    rule: 'sends a full copy to a backup owner, and reports when that is complete',
     section: COPY,
     async check(stage) {
       const { key, slot } = stage.newUser();
       await stage.own([key], stage.other.member);
-      await until('the second owner has the whole slot', () => stage.other.copyOf(slot, key) !== undefined);
+      await until('the backup owner has the whole slot', () => stage.other.copyOf(slot, key) !== undefined);
       expectValue(stage, JSON.parse(stage.other.copyOf(slot, key) ?? ''));
       await until('incomplete in GET /state is 0', async () => (await stage.state()).incomplete === 0);
     },
   },
   {
     id: 'heartbeat',
-    rule: 'goes on sending copies when there is nothing to copy',
+    rule: 'sends heartbeats when there is nothing to copy',
     section: COPY,
     async check(stage) {
       await stage.own([], stage.other.member);
       const { length } = stage.other.sequences;
-      await until('three copies come', () => stage.other.sequences.length >= length + 3);
+      await until('three copies arrive', () => stage.other.sequences.length >= length + 3);
     },
   },
   {
     id: 'new-second',
-    rule: 'hands a slot over to a new second owner, and goes on as its owner',
+    rule: 'exports a slot to a new backup owner, and remains its owner',
     section: HAND_OVER,
     async check(stage) {
       const { key, slot } = stage.newUser();
@@ -104,7 +104,7 @@ export const sessionRules: readonly Rule[] = [
   },
   {
     id: 'copy-refused',
-    rule: 'keeps copies only from the owner, under the term, in order, and after the whole',
+    rule: 'accepts copies only from the owner, under the current term, in order, and after a full copy',
     section: COPY,
     async check(stage) {
       const { key, slot } = stage.newUser();
@@ -128,7 +128,7 @@ export const sessionRules: readonly Rule[] = [
   },
   {
     id: 'take-over',
-    rule: 'has what was copied to it when it becomes the owner',
+    rule: 'has the replicated sessions when it becomes the owner',
     section: TABLE,
     async check(stage) {
       const { key } = stage.newUser();

@@ -1,4 +1,4 @@
-/** What a rule of the hand-over protocol is checked with: the instance, another one, and a controller that tells tables. */
+/** The harness for protocol checks. It acts as the controller for the checked instance and its peer. */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { OperationError } from '../../base/errors.ts';
@@ -8,11 +8,13 @@ import { encodeToldTable } from '../../protocol/table-form.ts';
 import { NOBODY, type Member, type ToldTable } from '../../protocol/told-table.ts';
 import type { OtherInstance } from './other-instance.ts';
 
-/** How long an answer, or something that has to come, is waited for, also on a machine that is very busy; ms. */
+/**
+ * The timeout for a response or an expected event, in ms. It is generous, so that a busy machine does not fail a check.
+ */
 const ANSWER_TIMEOUT = 60_000;
 const POLL = 20;
 
-/** What was found is not what the page says. */
+/** The instance violates a rule. */
 export class RuleBroken extends OperationError {}
 
 const stateSchema = z.object({
@@ -42,12 +44,12 @@ export interface Answer {
 }
 
 export interface CheckedInstance {
-  /** Of its interface for controller and instances. */
+  /** The URL of its handoff API. */
   readonly url: string;
   readonly token: string;
-  /** The JSON of a session as the service has them. */
+  /** The JSON of a session value that the service accepts. */
   readonly value: string;
-  /** How its users reach it, and a request that changes the session of `user`; without it less can be checked. */
+  /** How to send user requests. Without this, some rules are skipped. */
   readonly users?: UserRequests;
 }
 
@@ -56,11 +58,11 @@ export interface UserRequests {
   write(user: string): Promise<Answer>;
 }
 
-/** Who has all slots. */
+/** The members of every slot in a table. */
 export interface Seats {
   readonly owner?: Member | undefined;
   readonly second?: Member | undefined;
-  /** Known to have ended. */
+  /** The instances that are known to have exited. */
   readonly gone?: readonly Member[];
 }
 
@@ -75,7 +77,7 @@ interface Row {
 export class Stage {
   readonly checked: CheckedInstance;
   readonly other: OtherInstance;
-  /** The instance that is checked, as tables name it. */
+  /** The checked instance, as tables name it. */
   readonly self: Member;
   epoch = 0;
   #row: Row = { owner: undefined, second: undefined, term: 0, ownerSince: 0, secondSince: 0 };
@@ -90,19 +92,19 @@ export class Stage {
     this.self = { id, incarnation, url: checked.url, http: checked.users?.url ?? checked.url };
   }
 
-  /** A user whom no rule before has had. */
+  /** Returns a user that no earlier rule has used. */
   newUser(): { key: string; slot: number } {
     const key = `check-${(this.#users += 1)}`;
     return { key, slot: slotOf(key) };
   }
 
-  /** Tells the next table, which has to be taken. */
+  /** Sends the next table, which the instance must accept. */
   async publish(seats: Seats): Promise<void> {
     const answer = await this.ask('PUT', '/table', this.next(seats));
     expect(answer, 200, { epoch: this.epoch });
   }
 
-  /** The next table, told to the other instance alone. */
+  /** Builds the next table, and gives it only to the peer. */
   next({ owner, second, gone = [] }: Seats): string {
     this.epoch += 1;
     const before = this.#row;
@@ -118,7 +120,7 @@ export class Stage {
     return text;
   }
 
-  /** Has sessions of these users sent to it, and makes it the owner of all, with nothing from before. */
+  /** Resets the instance, imports sessions for these users, and makes it the owner of every slot. */
   async own(keys: readonly string[], second?: Member): Promise<void> {
     await this.publish({});
     this.other.forgetCopies();
@@ -126,7 +128,7 @@ export class Stage {
     await this.publish({ owner: this.self, second });
   }
 
-  /** The session as it hands it over, which is then called off; undefined when it has none. */
+  /** Reads a session by starting a handoff and cancelling it. Returns undefined if there is no such session. */
   async given(key: string): Promise<unknown> {
     const slot = slotOf(key);
     this.other.imported.delete(key);
@@ -144,7 +146,7 @@ export class Stage {
     return ask(this.checked, method, path, body);
   }
 
-  /** Asks for a slot to be handed over to the other instance under the next table. */
+  /** Requests the handoff of a slot to the peer, by default for the next table. */
   handOver(slot: number, as: 'owner' | 'second' = 'owner', epoch = this.epoch + 1): Promise<Answer> {
     const { incarnation, url } = this.other.member;
     return this.ask(
@@ -154,7 +156,7 @@ export class Stage {
     );
   }
 
-  /** Sends sessions as the other instance would, under the next table unless another epoch is said. */
+  /** Sends an import as the peer would, by default for the next table. */
   import(
     keys: readonly string[],
     about: { epoch?: number; to?: string; said?: number } = {},
@@ -169,7 +171,7 @@ export class Stage {
     );
   }
 
-  /** A copy as the other instance would send it, which owns the slots. */
+  /** Sends a copy as the peer would if it owned the slots. */
   copy(
     head: { sequence: number; to?: string; from?: string },
     ...entries: readonly object[]
@@ -224,7 +226,7 @@ export async function answerOf(url: string, init: RequestInit): Promise<Answer> 
   return { status, text: await response.text(), retryAfter: headers.get('retry-after') };
 }
 
-/** @throws RuleBroken naming the field that is not as the page has it */
+/** @throws RuleBroken naming each invalid field */
 export function readState(answer: Answer): InstanceState {
   expect(answer, 200);
   const found = stateSchema.safeParse(parsed(answer.text));
@@ -233,7 +235,7 @@ export function readState(answer: Answer): InstanceState {
   throw new RuleBroken(`GET /state: ${problems.join('; ')}`);
 }
 
-/** @throws RuleBroken unless the answer has this status, and these fields in its body */
+/** @throws RuleBroken unless the response has this status, and these fields in its body */
 export function expect(answer: Answer, status: number, fields: Readonly<Record<string, unknown>> = {}): void {
   if (answer.status !== status)
     throw new RuleBroken(`${status} expected, ${answer.status} found: ${shown(answer.text)}`);
@@ -247,7 +249,7 @@ export function expectSame(what: string, expected: unknown, found: unknown): voi
   throw new RuleBroken(`${what}: ${text(expected)} expected, ${text(found)} found`);
 }
 
-/** @throws RuleBroken when it does not come to be so */
+/** @throws RuleBroken if the condition does not become true in time */
 export async function until(what: string, isSo: () => Promise<boolean> | boolean): Promise<void> {
   const limit = AbortSignal.timeout(ANSWER_TIMEOUT);
   while (!(await isSo())) {

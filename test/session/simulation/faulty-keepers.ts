@@ -5,7 +5,7 @@ import { Keeper, type KeeperOptions } from '../../../src/session/keeper.ts';
 import type { KeeperState } from '../../../src/session/tally.ts';
 import { seatOf, type ToldTable } from '../../../src/protocol/told-table.ts';
 
-/** As second owner takes copies whatever their term and order. */
+/** As backup owner takes copies whatever their term and order. */
 class TakesOlderTerms extends Keeper {
   #sequence = 0;
 
@@ -21,7 +21,7 @@ class TakesOlderTerms extends Keeper {
   }
 }
 
-/** Acknowledges what the second owner does not have yet. */
+/** Acknowledges what the backup owner does not have yet. */
 class AcknowledgesEarly extends Keeper {
   #early: number[] = [];
 
@@ -137,13 +137,13 @@ class Miscounts extends Keeper {
 }
 
 export const FAULTY: Readonly<Record<string, (options: KeeperOptions) => Keeper>> = {
-  'a second owner that takes copies of older terms': (options) => new TakesOlderTerms(options),
+  'a backup owner that takes copies of older terms': (options) => new TakesOlderTerms(options),
   'an owner that acknowledges before the copy': (options) => new AcknowledgesEarly(options),
   'an owner that does not freeze what it hands over': (options) => new DoesNotFreeze(options),
   'an owner that answers without the right to': (options) => new AnswersWithoutRight(options),
   'an owner that thaws by itself': (options) => new ThawsByItself(options),
-  'a second owner that breaks its promise': (options) => new BreaksPromises(options),
-  'a second owner that hides that it knows a newer table': (options) => new HidesNewerTables(options),
+  'a backup owner that breaks its promise': (options) => new BreaksPromises(options),
+  'a backup owner that hides that it knows a newer table': (options) => new HidesNewerTables(options),
   'an import that keeps nothing': (options) => new ImportsNothing(options),
   'an instance that counts wrong': (options) => new Miscounts(options),
 };

@@ -196,7 +196,7 @@ export class SimulatedController {
     );
   }
 
-  /** When the second owner is lost meanwhile, the old owner stays a member. */
+  /** When the backup owner is lost meanwhile, the old owner stays a member. */
   #safeAfter({ as, owner, to, after }: HandOverPlan): Assignment {
     const isSecondLost = after.second === undefined || this.isLost(after.second);
     return as === 'owner' && isSecondLost ? { owner: to, second: owner } : after;
