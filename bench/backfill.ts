@@ -1,7 +1,7 @@
 /**
- * An expand and a backfill of a large table while the version before works on that very table: `holdfast migrate
- * run` in a process of its own, on a server that makes every commit durable. The same load without a migration, just
- * before it and on the same rows, is what it is compared with.
+ * Measures an expand migration and a backfill of a large table while the old version uses it. `holdfast migrate run` is
+ * a separate process, and the server makes every commit durable. The baseline is the same load just before the
+ * migration.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,14 +21,14 @@ const ROWS = 5_000_000;
 const ROWS_AT_ONCE = 250_000;
 const PER_SECOND = 500;
 const CONNECTIONS = 10;
-/** How long the load runs alone, and before that until everything is warm; s. */
+/** The durations of the baseline and of the warm-up before it, in seconds. */
 const ALONE_S = 30;
 const WARM_UP_S = 10;
-/** How often it is told how far things are; ms. */
-const TELL_MS = 30_000;
-/** A migration that takes longer is ended, and the bench fails; ms. */
+/** The interval between progress lines, in ms. */
+const PROGRESS_MS = 30_000;
+/** A migration that takes longer is killed, and the benchmark fails. */
 const RUN_TIMEOUT_MS = 3_600_000;
-/** What the slowest hundredth may take with the migration: twice as long as without it, or this; ms. */
+/** The p99 goal during the migration is twice the baseline or this, whichever is higher. */
 const GOAL_MS = 50;
 const MAIN = fileURLToPath(new URL('../bin/holdfast.js', import.meta.url));
 
@@ -61,7 +61,7 @@ export const backfill: Bench = {
       await writeFile(join(folder, 'V1__member.sql'), TABLE);
       await migrate(server, folder);
       await fill(server);
-      progress(`${ROWS} rows are there`);
+      progress(`${ROWS} rows inserted`);
       for (const [file, text] of Object.entries(MIGRATION)) await writeFile(join(folder, file), text);
       return await measure(server, { folder, pool, progress });
     } finally {
@@ -85,7 +85,7 @@ async function measure(server: TestServer, { folder, pool, progress }: Scene): P
     const taken = work.take();
     pieces = [...pieces, ...taken];
     progress(`p99 ${format(p99(taken))} ms, ${failures(taken)} failed`);
-  }, TELL_MS);
+  }, PROGRESS_MS);
   try {
     await delay(WARM_UP_S * 1_000);
     work.take();
@@ -96,7 +96,7 @@ async function measure(server: TestServer, { folder, pool, progress }: Scene): P
     await migrate(server, folder);
     const seconds = (performance.now() - begun) / 1_000;
     const during = [...pieces, ...work.take()];
-    await requireWhole(server);
+    await requireComplete(server);
     return report(alone, during, seconds);
   } finally {
     clearInterval(tell);
@@ -133,7 +133,7 @@ function report(alone: readonly Piece[], during: readonly Piece[], seconds: numb
   ];
 }
 
-/** What the version before does: most requests read a member, some pay from one to another. */
+/** One request of the old version. Most read a member, and the rest transfer money. */
 async function request(pool: Pool): Promise<void> {
   const [one, other] = [member(), member()].toSorted((a, b) => a - b);
   if (Math.random() < 0.7) {
@@ -173,7 +173,7 @@ async function fill(server: TestServer): Promise<void> {
   }
 }
 
-/** @throws with what it has written when it fails */
+/** @throws with the migrator's output if it fails */
 async function migrate(server: TestServer, folder: string): Promise<void> {
   const env = { PATH: process.env['PATH'] ?? '', DATABASE_URL: server.urlOf(testAccounts.migrator) };
   const child = spawn(process.execPath, [MAIN, 'migrate', 'run', folder], {
@@ -187,8 +187,8 @@ async function migrate(server: TestServer, folder: string): Promise<void> {
   if (code !== 0) throw new Error(`the migration ended with ${code}: ${errors}`);
 }
 
-/** Balances go on changing: what is known is that every member has had one that is a hundredth. */
-async function requireWhole(server: TestServer): Promise<void> {
+/** Checks that every row was filled. Balances keep changing, so `cents` can only be compared approximately. */
+async function requireComplete(server: TestServer): Promise<void> {
   const admin = await createConnection(connectionOptions(server.url()));
   try {
     const [[found]] = await admin.query<RowDataPacket[]>(

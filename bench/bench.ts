@@ -1,15 +1,15 @@
-/** What a bench is. */
+/** The interface of a benchmark. */
 import type { Measurement } from './measurement.ts';
 
 export interface Bench {
-  /** What it measures, in a few words. */
+  /** A short description of what it measures. */
   readonly title: string;
-  /** Measures and cleans up after itself. What it says on the way goes to `progress`. */
+  /** Takes the measurements and cleans up. It reports its progress through `progress`. */
   readonly run: (progress: (text: string) => void) => Promise<Measurement[]>;
 }
 
 /**
- * Start and stop of an application made by its template alone, without services of the user's own:
- * https://github.com/microsoft/aspire/issues/16704. Seconds.
+ * The published start and stop times, in seconds, of an application that is only the template:
+ * https://github.com/microsoft/aspire/issues/16704.
  */
 export const EMPTY_ASPIRE = { name: 'an empty .NET Aspire application', start: 9.5, stop: 10.3 } as const;

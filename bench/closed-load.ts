@@ -1,23 +1,22 @@
 /**
- * A fixed number of requests over kept connections, each connection asking again as soon as it is
- * answered. It writes ready-made bytes and looks only at how an answer begins and ends, so that on few
- * cores it leaves the machine to what is measured.
+ * A closed-loop load generator that sends a fixed number of requests over persistent connections. It writes prepared
+ * bytes and checks only the start and end of each response, so that it takes little CPU from what is measured.
  */
 import { connect } from 'node:net';
 
 export interface ClosedLoad {
   readonly host: string;
   readonly port: number;
-  /** Whole requests, sent in turn. */
+  /** Complete HTTP requests, sent in rotation. */
   readonly requests: readonly string[];
-  /** How the body of every answer ends. */
+  /** The expected end of every response body. */
   readonly body: string;
   readonly connections: number;
-  /** How many requests altogether. */
+  /** The total number of requests. */
   readonly count: number;
 }
 
-/** @throws when an answer is not 200 with that body, or a connection breaks */
+/** @throws if a response is not a 200 with that body, or a connection breaks */
 export async function closedLoad(load: ClosedLoad): Promise<void> {
   let next = 0;
   const take = (): string | undefined => {
@@ -41,11 +40,14 @@ function oneConnection({ host, port, body }: ClosedLoad, take: () => string | un
     socket.on('data', (text: string) => {
       answer += text;
       if (!answer.endsWith(body)) return;
-      if (!answer.startsWith('HTTP/1.1 200 ')) socket.destroy(new Error(`the answer was ${answer}`));
+      if (!answer.startsWith('HTTP/1.1 200 ')) socket.destroy(new Error(`the response was ${answer}`));
       answer = '';
       ask();
     });
-    // The other side closes only after `ask` has: before that an answer is missing.
-    socket.on('end', () => socket.writableEnded || socket.destroy(new Error(`it broke off: ${answer}`)));
+    // If the server closes before `ask` has, a response is missing.
+    socket.on(
+      'end',
+      () => socket.writableEnded || socket.destroy(new Error(`the connection closed early: ${answer}`)),
+    );
   });
 }

@@ -1,11 +1,14 @@
-/** Waiting for something to become so. */
+/** Polling for benchmarks. */
 import { setTimeout as delay } from 'node:timers/promises';
 
 const TIMEOUT_MS = 60_000;
-/** Short against everything that is measured. */
+/** The interval is short compared with everything that is measured. */
 const POLL_MS = 5;
 
-/** Asks again until the answer is something. @throws after a minute, with `what` */
+/**
+ * Polls until `ask` returns a value.
+ * @throws after a minute, naming `what`
+ */
 export async function eventually<T>(
   what: string,
   ask: () => Promise<T | undefined> | T | undefined,
@@ -14,7 +17,7 @@ export async function eventually<T>(
   for (;;) {
     const answer = await ask();
     if (answer !== undefined) return answer;
-    if (limit.aborted) throw new Error(`not so within ${TIMEOUT_MS / 1000} s: ${what}`);
+    if (limit.aborted) throw new Error(`timed out after ${TIMEOUT_MS / 1000} s: ${what}`);
     await delay(POLL_MS);
   }
 }

@@ -1,4 +1,7 @@
-/** What a write costs on a cluster of three nodes: with replicas, with Galera and through the proxy, beside an App with one server. */
+/**
+ * Measures write latency on a three-node cluster with replication, with Galera and through the proxy. The baseline is a
+ * single server.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { PORTS } from '../src/platform/kubernetes/objects/names.ts';
@@ -13,7 +16,7 @@ import { writeCosts } from './write-cost.ts';
 const SERVERS = 3;
 
 export const databaseCluster: Bench = {
-  title: 'what replicas, Galera and the proxy cost on a cluster of three nodes',
+  title: 'write latency of replication, Galera and the proxy on three nodes',
   async run(progress) {
     execFileSync(join(import.meta.dirname, '..', 'test', 'cluster', 'prepare'), { stdio: 'ignore' });
     await using holdfast = await startHoldfast({ nodes: SERVERS, env: OWN_CLUSTER });
@@ -27,7 +30,7 @@ export const databaseCluster: Bench = {
       await app.well(SERVERS);
       progress(`${topology} runs`);
       const pod = await app.primary();
-      // Most clients come to the proxy of another pod.
+      // Most clients reach the proxy of a pod other than the primary's.
       const other = (await app.pods()).find(({ metadata }) => metadata.uid !== pod.metadata.uid);
       const [primary, proxy] = [await urlAt(app, pod, PORTS.member), await urlAt(app, other, PORTS.database)];
       measurements.push(...(await writeCosts(`cluster.${topology}`, { single, primary, proxy })));

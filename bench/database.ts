@@ -1,6 +1,6 @@
 /**
- * A database of three servers: how long writes wait when the primary is killed, stands still, is cut off, or hands over; and what a
- * write costs beside one server alone, both as `up` configures them. All of it runs on one machine.
+ * Measures how long writes pause when the primary of three servers is killed, frozen, partitioned or switched over. It
+ * also compares write latency with a single server. All servers run on one machine, configured as by `up`.
  */
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -23,18 +23,18 @@ const FROZEN = 8_000;
 const GOALS = { killed: 2, frozen: 6, 'cut-off': 6, switchover: 0.5, 'two-killed': undefined };
 
 export const database: Bench = {
-  title: 'a primary that is killed, frozen, cut off or replaced, and what its standby costs',
+  title: 'failover, switchover and write latency with replication',
   run: (progress) => measureAll('database', {}, progress),
 };
 
 export const galera: Bench = {
-  title: 'the same of the server of a Galera cluster that takes writes',
+  title: 'failover, switchover and write latency with Galera',
   run: (progress) => measureAll('galera', { isGalera: true }, progress),
 };
 
 type Progress = Parameters<Bench['run']>[0];
 
-/** @returns what mends it, where that does not happen by itself */
+/** Injects a fault, and returns a function that undoes it if it does not heal by itself. */
 type Fault = () => Promise<(() => Promise<void>) | void>;
 
 async function measureAll(
@@ -48,7 +48,7 @@ async function measureAll(
   return onOneMachine;
 }
 
-/** Each server is in a network namespace; that of the primary reaches neither the others, nor the clients, nor the lease any more. */
+/** Runs each server in a network namespace, and cuts the primary off from the others, the clients and the lease. */
 async function cutOff(title: string, differences: Differences, progress: Progress): Promise<Measurement> {
   await using machines = await Machines.create(3);
   await using servers = await ReplicatedDatabase.create(3, { ...differences, machines });
@@ -75,12 +75,12 @@ async function pausesOf(
   const found: number[] = [];
   await using writers = await writing(servers);
   while (found.length < TIMES) {
-    await untilWhole(servers);
+    await untilAllJoined(servers);
     await delay(500);
-    const mend = await fault();
+    const undo = await fault();
     found.push((await writers.longestPause(FROZEN)) / 1000);
     progress(`${name}: writes waited for ${found.at(-1)?.toFixed(2) ?? ''} s`);
-    await mend?.();
+    await undo?.();
   }
   return {
     name: `${title}.${name}`,
@@ -91,8 +91,11 @@ async function pausesOf(
   };
 }
 
-/** A replaced Galera writer takes part again some seconds later. A fault before that would be the second of two at once. */
-async function untilWhole(servers: ReplicatedDatabase): Promise<void> {
+/**
+ * Waits for all members. A replaced Galera writer takes some seconds to rejoin, and a fault before that would be a
+ * double fault.
+ */
+async function untilAllJoined(servers: ReplicatedDatabase): Promise<void> {
   await until(
     () => `one server takes writes, and all others apply them: ${servers.told()}`,
     async () => {
@@ -119,7 +122,7 @@ async function measure(title: string, differences: Differences, progress: Progre
   await pauses('frozen', async () => {
     const pid = servers.serverOf(await primary());
     process.kill(pid, 'SIGSTOP');
-    // Its agent may have ended it by then.
+    // Its agent may have killed it by then.
     setTimeout(() => existsSync(`/proc/${pid}`) && process.kill(pid, 'SIGCONT'), FROZEN / 2);
   });
   await pauses('switchover', async () => {

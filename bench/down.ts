@@ -1,4 +1,4 @@
-/** `down`: from typing the command to everything having ended. */
+/** Measures `down`, from the start of the command until every process has exited. */
 import { EMPTY_ASPIRE, type Bench } from './bench.ts';
 import { eventually } from './condition.ts';
 import { Example } from './example.ts';
@@ -14,7 +14,7 @@ export const down: Bench = {
     await using example = await Example.create();
     const values: number[] = [];
     while (values.length < TIMES) {
-      await example.verb('up', '--detach');
+      await example.command('up', '--detach');
       const seconds = await timeDown(example);
       progress(`${seconds.toFixed(2)} s`);
       values.push(seconds);
@@ -26,17 +26,17 @@ export const down: Bench = {
         unit: 's',
         peer: EMPTY_ASPIRE.stop,
         goal: GOAL_SECONDS,
-        about: `everything has ended, median, ${spread(values)}; peer: ${EMPTY_ASPIRE.name}, published`,
+        about: `until every process has exited, median, ${spread(values)}; peer: ${EMPTY_ASPIRE.name}, published`,
       },
     ];
   },
 };
 
-/** The controller itself ends only after it has answered the command, so the processes are looked at. */
+/** The controller exits only after responding to the command, so this watches the processes. */
 async function timeDown(example: Example): Promise<number> {
   const running = await example.processes();
   const start = performance.now();
-  await example.verb('down');
+  await example.command('down');
   await eventually('everything has ended', () => !running.some(isAlive) || undefined);
   return (performance.now() - start) / 1000;
 }

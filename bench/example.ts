@@ -1,6 +1,6 @@
 /**
- * The example application in a temporary folder, driven by the command line as a user would. Disposing
- * of it ends everything that runs of it and removes the folder.
+ * Runs the example in a temporary folder through the command line. Disposing of it stops everything and removes the
+ * folder.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,8 +15,8 @@ import { eventually } from './condition.ts';
 import { findProcesses } from './process-cost.ts';
 
 const HOST = '127.0.0.1';
-/** A verb that takes longer is ended, and the bench fails; ms. */
-const VERB_TIMEOUT_MS = 90_000;
+/** A command that takes longer is killed, and the benchmark fails. */
+const COMMAND_TIMEOUT_MS = 90_000;
 const DEMO_MEMBER = { email: 'alice@example.org', password: 'holdfast' };
 
 const repository = fileURLToPath(new URL('..', import.meta.url));
@@ -30,7 +30,7 @@ export class Example implements AsyncDisposable {
     this.url = `http://${HOST}:${port}`;
   }
 
-  /** A copy that has never run. Its router has a port of its own, known before the first start. */
+  /** Creates a fresh copy, with a router port that is known before the first start. */
   static async create(): Promise<Example> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-bench-'));
     const port = await freePort();
@@ -43,12 +43,15 @@ export class Example implements AsyncDisposable {
     return new Example(folder, port);
   }
 
-  /** Runs a verb to its end. @returns its output @throws with it when the verb fails */
-  async verb(...args: readonly string[]): Promise<string> {
+  /**
+   * Runs a command and returns its output.
+   * @throws with the output if it fails
+   */
+  async command(...args: readonly string[]): Promise<string> {
     const child = spawn(process.execPath, [join(repository, 'bin/holdfast.js'), ...args], {
       cwd: this.#folder,
       stdio: ['ignore', 'pipe', 'pipe'],
-      timeout: VERB_TIMEOUT_MS,
+      timeout: COMMAND_TIMEOUT_MS,
     });
     let [output, errors] = ['', ''];
     child.stdout.setEncoding('utf8').on('data', (text: string) => (output += text));
@@ -59,10 +62,10 @@ export class Example implements AsyncDisposable {
   }
 
   async status(): Promise<Status> {
-    return JSON.parse(await this.verb('status', '--json')) as Status;
+    return JSON.parse(await this.command('status', '--json')) as Status;
   }
 
-  /** Process ids of everything that runs of it. */
+  /** Returns the pids of the instances, the database, the router and the controller. */
   async processes(): Promise<number[]> {
     const { services, database, router } = await this.status();
     const instances = services.flatMap((service) => service.instances);
@@ -72,19 +75,19 @@ export class Example implements AsyncDisposable {
     return [...started, this.controller()];
   }
 
-  /** Process id of the controller behind `up --detach`. */
+  /** Returns the pid of the controller that `up --detach` started. */
   controller(): number {
     const [pid] = findProcesses('controller', join(this.#folder, 'holdfast.yaml'));
     if (pid === undefined) throw new Error('no controller runs');
     return pid;
   }
 
-  /** Where the running router takes commands. */
+  /** The router's runtime API socket. */
   get runtimeSocket(): string {
     return join(stateFolder(this.#folder).sockets, 'router.sock');
   }
 
-  /** Where its controller takes commands. */
+  /** The controller's control socket. */
   get controlSocket(): string {
     return controlSocket(stateFolder(this.#folder));
   }
@@ -99,13 +102,13 @@ export class Example implements AsyncDisposable {
     await this.#answers('/login/session', request);
   }
 
-  /** Waits until the page comes through the router. */
+  /** Waits until the router serves the page. */
   async communityAnswers(): Promise<void> {
     await this.#answers('/', {});
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.verb('down');
+    await this.command('down');
     await rm(this.#folder, { recursive: true, force: true });
   }
 

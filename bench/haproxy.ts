@@ -1,7 +1,4 @@
-/**
- * An HAProxy that runs for a bench, from files in a folder of its own, as a master with one worker.
- * Disposing of it ends it; the folder is its owner's.
- */
+/** An HAProxy with one worker, run from a folder for a benchmark. Disposing of it stops it, but leaves the folder. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -25,7 +22,7 @@ export class Haproxy implements AsyncDisposable {
     this.#worker = worker;
   }
 
-  /** Starts one from this configuration, which must have a runtime socket at `runtimeSocket`. */
+  /** Starts HAProxy with a configuration, which must have its runtime socket at `runtimeSocket(folder)`. */
   static async start(folder: string, config: string): Promise<Haproxy> {
     const file = join(folder, 'haproxy.cfg');
     await writeFile(file, config);
@@ -44,7 +41,7 @@ export class Haproxy implements AsyncDisposable {
     return new Haproxy(runtime, master, Number(worker));
   }
 
-  /** CPU time of the worker so far, in seconds. */
+  /** The worker's CPU time so far, in seconds. */
   get cpu(): number {
     return cpuSeconds(this.#worker);
   }
@@ -57,12 +54,12 @@ export class Haproxy implements AsyncDisposable {
   }
 }
 
-/** Where an HAProxy that runs in this folder takes commands. */
+/** Returns the runtime API socket of an HAProxy in this folder. */
 export function runtimeSocket(folder: string): string {
   return join(folder, 'runtime.sock');
 }
 
-/** All sockets of Holdfast's own. */
+/** Returns all sockets that Holdfast's configuration needs. */
 export function routerSockets(folder: string): RouterSockets {
   return { runtime: runtimeSocket(folder), peer: join(folder, 'peer.sock'), next: join(folder, 'next.sock') };
 }

@@ -1,20 +1,20 @@
-/** What the controller costs while nothing happens. */
+/** Measures the idle controller. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Bench } from './bench.ts';
 import { Example } from './example.ts';
 import { childrenOf, cpuSeconds, residentMegabytes } from './process-cost.ts';
 
-/** Starting up is over by then: what is measured is rest. */
+/** The wait before measuring, which excludes the startup work. */
 const SETTLE_MS = 10_000;
 const WINDOW_MS = 30_000;
 const GOAL_PERCENT = 1;
 const GOAL_MEGABYTES = 150;
 
 export const idle: Bench = {
-  title: 'the controller while the example is at rest',
+  title: 'the idle controller of the example',
   async run(progress) {
     await using example = await Example.create();
-    await example.verb('up', '--detach');
+    await example.command('up', '--detach');
     const { router } = await example.status();
     const [controller, haproxy] = [example.controller(), router.pid ?? 0];
     await delay(SETTLE_MS);
@@ -40,7 +40,12 @@ export const idle: Bench = {
         goal: GOAL_MEGABYTES,
         about: 'resident, Node itself included',
       },
-      { name: 'idle.haproxy.cpu', value: share(1), unit: '%', about: 'of one core: checks and questions' },
+      {
+        name: 'idle.haproxy.cpu',
+        value: share(1),
+        unit: '%',
+        about: 'of one core: health checks and status polls',
+      },
     ];
   },
 };

@@ -1,7 +1,7 @@
 /**
- * NATS JetStream as a peer of the ledger: one server that has synced an entry before it acknowledges it, and a client that
- * speaks as much of its protocol as it takes (https://docs.nats.io/reference/reference-protocols/nats-protocol). Entries that
- * wait go together in an atomic batch, which is synced once: one by one they take more than ten times as long.
+ * NATS JetStream as a baseline for the ledger: one server that syncs before acknowledging, and a minimal client
+ * (https://docs.nats.io/reference/reference-protocols/nats-protocol). Waiting entries share an atomic batch that is
+ * synced once, because single entries take more than ten times as long.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,16 +17,16 @@ export const HOW_TO_GET = `go install github.com/nats-io/nats-server/v2@${VERSIO
 const START_TIMEOUT = 20_000;
 const SUBJECT = 'entries';
 const INBOX = '_INBOX.bench';
-/** The most that a batch may have, and batches on their way at once; it gets no faster with more. */
+/** The batch size limit and the number of concurrent batches. More is no faster. */
 const MOST = 1_000;
 const AT_ONCE = 4;
 
 export interface JetStream extends AsyncDisposable {
-  /** Resolves when it is acknowledged. */
+  /** Resolves when the entry is acknowledged. */
   readonly append: (payload: string) => Promise<unknown>;
 }
 
-/** @returns undefined when there is no such program in PATH or where Go installs it */
+/** Returns undefined if nats-server is neither on the PATH nor in Go's bin folder. */
 export async function startJetStream(): Promise<JetStream | undefined> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-bench-nats-'));
   const port = await freePort();
@@ -63,7 +63,7 @@ export async function startJetStream(): Promise<JetStream | undefined> {
   };
 }
 
-/** @returns undefined when the server has ended */
+/** Returns undefined if the server has exited. */
 async function connected(port: number, over: AbortSignal): Promise<Socket | undefined> {
   const limit = AbortSignal.timeout(START_TIMEOUT);
   while (!over.aborted) {
@@ -85,7 +85,7 @@ interface Pending extends PromiseWithResolvers<unknown> {
 
 class Client {
   readonly #socket: Socket;
-  /** Who waits for an answer, by the subject to which it comes. */
+  /** The pending requests, by reply subject. */
   readonly #asked = new Map<string, PromiseWithResolvers<unknown>>();
   #count = 0;
   #rest = '';
@@ -108,7 +108,7 @@ class Client {
   append(payload: string): Promise<unknown> {
     const pending = { payload, ...Promise.withResolvers<unknown>() };
     this.#pending.push(pending);
-    // Others that are appended in the same turn go along.
+    // Deferring the send lets entries from the same tick share a batch.
     queueMicrotask(() => void this.#send());
     return pending.promise;
   }
@@ -167,7 +167,7 @@ class Client {
   }
 }
 
-/** One of a batch, whose name is where the answer to its last message goes. */
+/** Formats one message of a batch. The batch's id is the reply subject of its last message. */
 function message(payload: string, number: number, count: number, inbox: string): string {
   const isLast = number === count;
   const headers = [

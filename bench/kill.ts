@@ -1,6 +1,6 @@
 /**
- * SIGKILL for an instance of the stateless service under load: how long until the router sends it
- * nothing more, until another one is ready in its place, and how many requests that costs.
+ * Kills a stateless instance under load. It measures the time until the instance is out of rotation and until it is
+ * replaced, and counts the failed requests.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { controlClient } from '../src/client/machine/control-client.ts';
@@ -16,7 +16,7 @@ import { SteadyLoad, type Outcome } from './steady-load.ts';
 const TIMES = 5;
 const SERVICE = 'community';
 const PER_SECOND = 200;
-/** Load before the kill, so that connections are there and code is warm. */
+/** The load runs this long before the kill, so that connections are open and the code is warm. */
 const WARM_UP_MS = 2_000;
 const GOAL_SECONDS = 1;
 
@@ -26,10 +26,10 @@ export const kill: Bench = {
     await using example = await Example.create();
     const kills: Kill[] = [];
     while (kills.length < TIMES) {
-      // Anew each time: an instance that has died just before waits longer for its next start.
-      await example.verb('up', '--detach');
+      // Each run starts afresh, because an instance that has died recently would be in restart backoff.
+      await example.command('up', '--detach');
       const result = await killOne(example);
-      await example.verb('down');
+      await example.command('down');
       progress(
         `out after ${result.out.toFixed(3)} s, replaced after ${result.replaced.toFixed(2)} s, ` +
           `${result.failed} of ${result.asked} requests failed`,
@@ -50,7 +50,7 @@ export const kill: Bench = {
         name: 'kill.replaced',
         value: median(replaced),
         unit: 's',
-        about: `ready; with the pause after an early death, median, ${spread(replaced)}`,
+        about: `until ready, including the restart backoff, median, ${spread(replaced)}`,
       },
       { name: 'kill.failed', value: failed, unit: 'requests', about: `of ${asked}, in ${TIMES} kills` },
     ];
@@ -58,7 +58,7 @@ export const kill: Bench = {
 };
 
 interface Kill {
-  /** Seconds from the kill. */
+  /** Both times are in seconds from the kill. */
   readonly out: number;
   readonly replaced: number;
   readonly failed: number;
@@ -96,7 +96,7 @@ async function someInstance(example: Example): Promise<Victim> {
   return { ...instance, pid };
 }
 
-/** When HAProxy has the victim no more, or sees that it is down. */
+/** Returns when HAProxy had removed the victim or marked it as down. */
 async function whenOut(example: Example, { id, address }: Victim): Promise<number> {
   const router = new HaproxyRouter(new RuntimeSocket(example.runtimeSocket));
   return eventually(`${id} is out of rotation`, async () => {
@@ -107,7 +107,7 @@ async function whenOut(example: Example, { id, address }: Victim): Promise<numbe
   });
 }
 
-/** When the service has as many instances ready as before, the victim not among them. */
+/** Returns when the service had its ready instances again, without the victim. */
 async function whenReplaced(example: Example, { pid }: Victim): Promise<number> {
   return eventually(`${SERVICE} has another instance`, async () => {
     const ready = instancesOf(await askStatus(example)).filter((i) => i.state === 'ready');

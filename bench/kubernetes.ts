@@ -1,6 +1,6 @@
 /**
- * The example on a cluster of two nodes of its own: how long an installation takes, what a release costs its
- * users, and what a node that dies does, with the test cluster's quick node settings and with Kubernetes' own.
+ * Runs the example on its own two-node cluster. It measures an installation, a release under load, and a node failure
+ * with both the test cluster's fast timing and Kubernetes' defaults.
  */
 import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -56,7 +56,7 @@ async function onCluster(
   return await measure(holdfast);
 }
 
-/** From `helm install` to the first member who is logged in; the images are on the nodes. */
+/** Measures from `helm install` to the first login, with the images already on the nodes. */
 async function installations(holdfast: Holdfast, progress: Progress): Promise<Measurement[]> {
   const file = parse(await readFile(join(ROOT, 'examples/community/holdfast.yaml'), 'utf8')) as object;
   const values = { ...file, global: { holdfast: { image: APP_CHART_IMAGE, waitSeconds: 0 } } };
@@ -90,7 +90,7 @@ async function canLogIn({ client }: Holdfast, namespace: string): Promise<boolea
   return answer?.status === 201;
 }
 
-/** Both services get a new image while a hundred members make 200 requests/s. */
+/** Gives both services a new image while a hundred members make 200 requests/s. */
 async function release(holdfast: Holdfast, progress: Progress): Promise<Measurement[]> {
   const images = await buildImages();
   for (const archive of [images.login, images.community])
@@ -122,7 +122,7 @@ async function release(holdfast: Holdfast, progress: Progress): Promise<Measurem
   }
 }
 
-/** `login` is scaled while a hundred members make 200 requests/s. */
+/** Scales `login` while a hundred members make 200 requests/s. */
 async function inForce(holdfast: Holdfast, progress: Progress): Promise<Measurement[]> {
   await using app = await community(holdfast);
   const load = await startLoad(await app.url(), crew(0));
@@ -130,7 +130,7 @@ async function inForce(holdfast: Holdfast, progress: Progress): Promise<Measurem
     const times = await timesInForce(app);
     const [value, slowest] = [median(times), Math.max(...times)];
     progress(
-      `${times.length} owner tables in force after ${value.toFixed(0)} ms, at most ${slowest.toFixed(0)} ms`,
+      `${times.length} owner tables active after ${value.toFixed(0)} ms, at most ${slowest.toFixed(0)} ms`,
     );
     return [
       {
@@ -146,7 +146,7 @@ async function inForce(holdfast: Holdfast, progress: Progress): Promise<Measurem
   }
 }
 
-/** The node without the database is switched off under load; users come through the router that lives. */
+/** Switches off the node without the database, under load. Users connect through the surviving router. */
 async function deadNode(holdfast: Holdfast, name: string, progress: Progress): Promise<Measurement[]> {
   await using app = await community(holdfast);
   const living = (await app.readyPod('database')).spec.nodeName ?? '';
@@ -163,16 +163,20 @@ async function deadNode(holdfast: Holdfast, name: string, progress: Progress): P
     await until(`${dead} is noticed`, WAIT, async () => !(await answers(holdfast, dead)));
     const noticed = Date.now();
     for (const service of ['login', 'community'])
-      await until(`${service} is whole again`, WAIT, async () => isWhole(await app.pods(service), living));
+      await until(`${service} is at full capacity again`, WAIT, async () =>
+        isWhole(await app.pods(service), living),
+      );
     const whole = Date.now();
-    await until('nobody fails any more', WAIT, () =>
+    await until('no request fails any more', WAIT, () =>
       Promise.resolve(Date.now() - lastOf(load.failed, whole) > 5_000),
     );
     const isOfDead = ({ email, text }: Finding): boolean =>
       text.startsWith('/login') && lost.has(homes.get(email) ?? '');
     const others = load.failed.filter((finding) => !isOfDead(finding));
     const own = load.failed.filter(isOfDead);
-    progress(`noticed after ${(noticed - begun) / 1000} s, whole ${(whole - noticed) / 1000} s later`);
+    progress(
+      `noticed after ${(noticed - begun) / 1000} s, full capacity ${(whole - noticed) / 1000} s later`,
+    );
     return [
       { name: `${name}.noticed`, value: (noticed - begun) / 1000, unit: 's', about: 'by Kubernetes itself' },
       {
@@ -225,7 +229,7 @@ function lastOf(findings: readonly Finding[], otherwise: number): number {
   return Math.max(otherwise, ...findings.map(({ at }) => at));
 }
 
-/** From `begun` to the last of them; s. */
+/** Returns the seconds from `begun` to the last finding. */
 function spanOf(findings: readonly Finding[], begun: number): number {
   return findings.length === 0 ? 0 : (lastOf(findings, begun) - begun) / 1000;
 }

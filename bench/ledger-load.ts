@@ -1,19 +1,19 @@
-/** What writes to a ledger and to its peers in a bench: the same entries for all of them. */
+/** Load generators for the ledger and its baselines, which all get the same entries. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Connection } from 'mysql2/promise';
 
 export const PAYLOAD = JSON.stringify({ from: 'ann', to: 'bob', cents: 1_200, memo: 'x'.repeat(250) });
-/** Rows of one plain INSERT; more gain nothing. */
+/** The rows in one plain INSERT. More is no faster. */
 export const BATCH = 500;
-/** Entries that clients wait for at once. */
+/** The number of concurrent appends. */
 const AT_ONCE = 4_000;
-/** How often those are sent that are due; ms. */
+/** The interval at which due entries are sent, in ms. */
 const TICK = 2;
 
-/** Resolves once the entry is there for good. */
+/** Resolves once the entry is durable. */
 export type Append = (key: string) => Promise<unknown>;
 
-/** Entries a second, when as many wait as the ledger takes. */
+/** Returns the entries per second in a closed loop. */
 export async function rateOf(append: Append, count: number, name: string): Promise<number> {
   let next = 0;
   const one = async (): Promise<void> => {
@@ -25,7 +25,7 @@ export async function rateOf(append: Append, count: number, name: string): Promi
   return timed(count, () => Promise.all(Array.from({ length: AT_ONCE }, one)));
 }
 
-/** Things a second. */
+/** Returns the rate per second at which `work` handles `count` items. */
 export async function timed(count: number, work: () => Promise<unknown>): Promise<number> {
   const start = performance.now();
   await work();
@@ -38,7 +38,7 @@ export async function makePlainTable(connection: Connection): Promise<void> {
   );
 }
 
-/** Rows a second, by INSERTs of many. */
+/** Returns the rows per second of multi-row INSERTs. */
 export async function plainRate(connection: Connection, count: number, name: string): Promise<number> {
   return timed(count, async () => {
     for (let from = 0; from < count; from += BATCH)
@@ -49,18 +49,18 @@ export async function plainRate(connection: Connection, count: number, name: str
 }
 
 export interface OpenLoop {
-  /** Of the times from when an entry was due until it was there; ms. */
+  /** The latencies, in ms from when an entry was due. */
   readonly p50: number;
   readonly p99: number;
   readonly longest: number;
 }
 
-/** Entries come at their time, however slow whoever takes them is. */
+/** Sends entries at a fixed rate, however slowly they are acknowledged. */
 export async function openLoop(append: Append, rate: number, seconds: number): Promise<OpenLoop> {
   const total = rate * seconds;
   const times = new Float64Array(total);
   const start = performance.now();
-  // Only those under way: all of them would keep the collector of garbage busy, whose pauses count as latency.
+  // Only pending promises are kept, because retaining all would cause garbage collection pauses that count as latency.
   const waiting = new Set<Promise<void>>();
   for (let sent = 0; sent < total;) {
     const due = Math.min(total, Math.floor(((performance.now() - start) * rate) / 1_000));

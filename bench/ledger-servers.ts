@@ -1,6 +1,6 @@
 /**
- * What the ledger costs on a database of several servers: entries beside plain INSERTs of as many rows with as many bytes, in
- * turns on the same servers, which are configured as `up` does it. All of it shares this machine.
+ * Measures ledger throughput with replication and Galera, alternating with plain INSERTs of the same size. All servers
+ * share this machine, and are configured as by `up`.
  */
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../src/database/connection-url.ts';
@@ -30,7 +30,7 @@ async function measure(topology: (typeof TOPOLOGIES)[number]): Promise<Measureme
   await using database = await ReplicatedDatabase.create(3, topology === 'galera' ? { isGalera: true } : {});
   await using ledgers = await LedgerProcesses.create();
   for (const { id } of database.members) database.start(id);
-  // A copy for another one would cost time.
+  // A clone in progress would distort the measurement.
   await database.complete();
   const { primary } = await database.lease();
   const url = database.url(primary ?? '', 'holdfast-migrator');

@@ -1,6 +1,6 @@
 /**
- * What a log of ten million entries costs beside the same log when it was short: to append, to read and to prove, and until a
- * ledger that was ended works again. Keys rise, as numbers of orders or UUIDs of version 7 do.
+ * Compares a log of ten million entries with the same log when it was short, for appends, reads, proofs and restarts.
+ * Keys increase, as order numbers and UUIDv7 do.
  */
 import type { Ledger } from '../src/ledger/client/ledger.ts';
 import { LedgerProcesses } from '../test/ledger/ledger-processes.ts';
@@ -10,16 +10,16 @@ import { DURABLE } from './ledger.ts';
 import { rateOf } from './ledger-load.ts';
 import { median, type Measurement } from './measurement.ts';
 
-/** Fewer are for whoever tries the bench out. */
+/** The variable allows a quick trial run. */
 const ENTRIES = Number(process.env['HOLDFAST_LEDGER_ENTRIES'] ?? 10_000_000);
-/** How many are appended between two looks at the rate. */
+/** The number of entries per throughput sample. */
 const PART = 100_000;
 const FIRST = 1_000;
 const TIMES = 300;
 const PAYLOAD = JSON.stringify({ from: 'ann', to: 'bob', cents: 1_200, memo: 'for the bread' });
 const LOG = 'long';
 
-/** ms each, and how many entries a second many clients append. */
+/** The time of each operation, in ms. */
 interface Costs {
   readonly append: number;
   readonly read: number;
@@ -79,7 +79,7 @@ async function costsOf(client: Ledger, restart: () => Promise<void>): Promise<Co
   };
 }
 
-/** The median; ms. */
+/** Returns the median time, in ms. */
 async function timeOf(work: () => Promise<unknown>): Promise<number> {
   const times: number[] = [];
   while (times.length < TIMES) times.push(await once(work));
@@ -94,10 +94,10 @@ async function once(work: () => Promise<unknown>): Promise<number> {
 
 function compared(short: Costs, long: Costs): Measurement[] {
   const about = {
-    append: 'one entry, and nobody else appends any',
+    append: 'one entry, without concurrent appends',
     read: 'a page of 100 entries from anywhere',
     prove: 'the proof of any entry',
-    start: 'until a ledger that was ended numbers entries again',
+    start: 'until a restarted ledger is leading again',
   };
   return (['append', 'read', 'prove', 'start'] as const).map((name) => ({
     name: `ledger-size.${name}`,

@@ -1,7 +1,6 @@
 /**
- * How fast the ledger numbers entries for good, in turns with two peers: plain INSERTs of as many rows with as many bytes into
- * the same server, and NATS JetStream. All three have an entry on the disk before they acknowledge it. Clients, ledger, MariaDB
- * and NATS share this machine.
+ * Measures ledger throughput and latency, alternating with two baselines: plain INSERTs of the same size, and NATS
+ * JetStream. All three sync before acknowledging, and everything shares this machine.
  */
 import { createConnection, type Connection } from 'mysql2/promise';
 import type { Ledger } from '../src/ledger/client/ledger.ts';
@@ -31,7 +30,7 @@ const OPEN_RATE = 10_000;
 const OPEN_SECONDS = 10;
 const OPEN_GOAL = 50;
 
-/** As a server of Holdfast's own writes, and not as one of a test. */
+/** The settings of a managed server, instead of the faster ones that tests use. */
 export const DURABLE = [
   '--innodb-flush-method=O_DIRECT',
   '--innodb-log-file-size=96M',
@@ -39,7 +38,7 @@ export const DURABLE = [
 ];
 
 export const ledger: Bench = {
-  title: 'the ledger: entries a second, and how long one takes',
+  title: 'ledger throughput and latency',
   async run(progress) {
     const server = await startMariadb(undefined, DURABLE);
     const ledgers = await LedgerProcesses.create();
@@ -58,7 +57,7 @@ export const ledger: Bench = {
       progress(`${TURNS} turns of ${ENTRIES} entries with ${PAYLOAD.length} bytes`);
       const rates = await measureRates({ connection, client, jetStream, processor });
       const { p99: value } = await openTurn(client, 'after');
-      const about = 'one turn more, by a client in which thousands of entries have waited at once';
+      const about = 'one more turn, by a client that has had thousands of concurrent appends';
       return [...rates, ...times, { name: 'ledger.p99-after', value, unit: 'ms', about }];
     } finally {
       await jetStream?.[Symbol.asyncDispose]();
@@ -77,7 +76,7 @@ interface Measured {
   readonly connection: Connection;
   readonly client: Ledger;
   readonly jetStream: JetStream | undefined;
-  /** What the ledger and MariaDB have used so far, in seconds. */
+  /** Returns the CPU time of the ledger and MariaDB so far, in seconds. */
   readonly processor: () => number;
 }
 
@@ -104,7 +103,7 @@ async function measureRates({ connection, client, jetStream, processor }: Measur
     if (jetStream !== undefined)
       rates.nats.push(await rateOf(() => jetStream.append(PAYLOAD), ENTRIES, name));
   }
-  // A goal is the most that a figure may be: so it is told as time.
+  // Goals are upper bounds, so rates are reported as time per entry.
   const each = (found: readonly number[]): number => 1_000_000 / median(found);
   const appended = { value: each(rates.appended), unit: 'µs' };
   return [
@@ -130,7 +129,7 @@ async function measureRates({ connection, client, jetStream, processor }: Measur
       value: (1_000_000 * used.appended) / (TURNS * ENTRIES),
       unit: 'µs',
       peer: (1_000_000 * used.plain) / (TURNS * ENTRIES),
-      about: 'processor time of ledger and MariaDB for an entry, which a busy machine changes little',
+      about: 'CPU time of the ledger and MariaDB per entry, which varies little with machine load',
     },
     {
       name: 'ledger.submitted',
@@ -142,7 +141,7 @@ async function measureRates({ connection, client, jetStream, processor }: Measur
   ];
 }
 
-/** What applications do in transactions of their own: here all of it at once, to see how fast it is numbered. */
+/** Inserts all entries in one transaction, to measure how fast they are numbered. */
 async function submitAll(connection: Connection, turn: number): Promise<void> {
   await connection.query('START TRANSACTION');
   for (let from = 0; from < ENTRIES; from += BATCH)

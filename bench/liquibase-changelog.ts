@@ -1,12 +1,12 @@
-/** A history of plain SQL files as one changelog of Liquibase's. Pure. */
+/** Converts plain SQL files into one Liquibase changelog. Pure. */
 
-/** Content by file name, in order; lines `DELIMITER x` part a file, as the plain client reads it. */
+/** @param history the contents by file name, in order; `DELIMITER` lines work as in the mariadb client */
 export function liquibaseChangelog(history: ReadonlyMap<string, string>): string {
   const changes = [...history].flatMap(([file, text]) => changesOf(file, text));
   return `--liquibase formatted sql\n${changes.join('')}`;
 }
 
-/** One for each stretch with the same delimiter. */
+/** Returns one changeset for each section with the same delimiter. */
 function changesOf(file: string, text: string): string[] {
   const changes: string[] = [];
   let delimiter = ';';

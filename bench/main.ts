@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- [NAME...] [--json]`: measures and reports. A figure is a report, not a test: a goal
- * that is missed is said clearly and ends with exit code 0; 2 is for a name that no bench has.
+ * `npm run bench -- [NAME...] [--json]` runs benchmarks and reports the results. A missed goal is reported but still
+ * exits with 0. An unknown name exits with 2.
  */
 import { parseArgs } from 'node:util';
 import { backfill } from './backfill.ts';
@@ -53,7 +53,7 @@ async function main(args: string[]): Promise<number> {
   const unknown = positionals.filter((name) => !Object.hasOwn(benches, name));
   if (unknown.length > 0) {
     const known = Object.entries(benches).map(([name, { title }]) => `  ${name.padEnd(16)} ${title}`);
-    say(`There is no bench ${unknown.join(', ')}. There are:\n${known.join('\n')}`);
+    say(`Unknown benchmark: ${unknown.join(', ')}. The benchmarks are:\n${known.join('\n')}`);
     return 2;
   }
   say(describeMachine());
@@ -72,7 +72,7 @@ async function main(args: string[]): Promise<number> {
   return 0;
 }
 
-/** What is not a figure goes to the other output, so that programs read figures only. */
+/** Writes to stderr, so that stdout has only results. */
 function say(text: string): void {
   process.stderr.write(`${text}\n`);
 }

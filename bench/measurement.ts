@@ -1,18 +1,18 @@
-/** What a bench hands back, and the little statistics it needs. Pure. */
+/** A benchmark's results, and simple statistics. Pure. */
 
 export interface Measurement {
   readonly name: string;
   readonly value: number;
   readonly unit: string;
-  /** The same of what it is compared with, in the same unit; `about` says what that is. */
+  /** The baseline's value, in the same unit. `about` describes the baseline. */
   readonly peer?: number;
-  /** The most that `value` may be. */
+  /** The upper bound for `value`. */
   readonly goal?: number;
-  /** For people: what was measured how often, what the peer is. */
+  /** A description of what was measured, how often, and against which baseline. */
   readonly about?: string;
 }
 
-/** A measurement as programs read it; null is what does not apply. */
+/** A measurement in the JSON output. Fields that do not apply are null. */
 export interface ReportedMeasurement {
   readonly name: string;
   readonly value: number;
@@ -36,7 +36,7 @@ export function reported({ name, value, unit, peer, goal }: Measurement): Report
   };
 }
 
-/** The middle value, or the mean of the two in the middle. @throws RangeError without values */
+/** @throws RangeError if there are no values */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = sorted.slice(Math.floor((sorted.length - 1) / 2), Math.floor(sorted.length / 2) + 1);
@@ -44,12 +44,12 @@ export function median(values: readonly number[]): number {
   return middle.reduce((sum, value) => sum + value, 0) / middle.length;
 }
 
-/** The values in words, so that a reader sees how far they lie apart. */
+/** Describes the range and number of the values. */
 export function spread(values: readonly number[]): string {
   return `${format(Math.min(...values))} to ${format(Math.max(...values))} in ${values.length}`;
 }
 
-/** Four digits: more would be noise. */
+/** Rounds to four significant digits, because more would be noise. */
 export function significant(value: number): number {
   return Number(value.toPrecision(4));
 }

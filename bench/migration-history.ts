@@ -1,9 +1,6 @@
-/**
- * A history of migrations as an application gathers it over the years: tables, changes of them, data, routines,
- * triggers and views, in turn. Pure; the same for the same number of files.
- */
+/** Generates a realistic migration history of tables, alterations, data, routines, triggers and views. Pure. */
 
-/** Content by file name, in the order in which the files are applied. */
+/** Returns the contents by file name, in the order in which they are applied. */
 export function migrationHistory(files: number): ReadonlyMap<string, string> {
   const history = new Map<string, string>();
   for (let index = 0; index < files; index += 1) {
@@ -16,7 +13,7 @@ export function migrationHistory(files: number): ReadonlyMap<string, string> {
 
 const rowsOfData = 300;
 
-/** Each writes one file of the group with this number: its name and its content. */
+/** Each function returns the name and content of one file in a numbered group. */
 const kinds: readonly ((group: number) => readonly [name: string, text: string])[] = [
   (group) => [
     'table',

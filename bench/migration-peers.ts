@@ -1,5 +1,5 @@
 /**
- * Flyway and Liquibase as they can be had from Maven: their cores, each called by a Java program of some lines. It needs
+ * Flyway and Liquibase as baselines: their core libraries from Maven, each called by a small Java program. This needs
  * Maven and a JDK.
  */
 import { execFile } from 'node:child_process';
@@ -12,7 +12,7 @@ import { liquibaseChangelog } from './liquibase-changelog.ts';
 export interface MigrationPeer {
   readonly name: string;
   readonly title: string;
-  /** Applies the history over a JDBC URL as a user whose password is in MYSQL_PWD. */
+  /** Returns the command that applies the history, with the password in MYSQL_PWD. */
   readonly command: (jdbcUrl: string, user: string) => string[];
 }
 
@@ -20,7 +20,10 @@ const SOURCES = fileURLToPath(new URL('./migration-peers/', import.meta.url));
 const PLUGIN = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1';
 const FETCH_TIMEOUT_MS = 300_000;
 
-/** Makes them in `folder` for the history in `files`. @throws with what is missing */
+/**
+ * Builds both programs in `folder`, for the history in `files`.
+ * @throws if a tool is missing
+ */
 export async function makeMigrationPeers(
   folder: string,
   files: string,

@@ -1,7 +1,7 @@
 /**
- * A history of migrations on an empty database: `holdfast migrate run`, once with nothing known of it and once with
- * what its shadow told kept, beside the plain `mariadb` client, which knows nothing afterwards, and beside Flyway and
- * Liquibase where they can be had. Whole processes, in turns, on a server that makes every commit durable.
+ * Measures `holdfast migrate run` on an empty database, with and without cached dry runs. The baselines are the
+ * `mariadb` client, which keeps no journal, and Flyway and Liquibase if they are available. Whole processes are timed
+ * in alternation, on a server that makes every commit durable.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,9 +19,9 @@ import { makeMigrationPeers, type MigrationPeer } from './migration-peers.ts';
 
 const FILES = 120;
 const TIMES = 5;
-/** Times of the plain client. */
+/** The goals, as multiples of the plain client's time. */
 const GOALS = { cold: 3, cached: 1.5 } as const;
-/** A run that takes longer is ended, and the bench fails; ms. */
+/** A run that takes longer is killed, and the benchmark fails. */
 const RUN_TIMEOUT_MS = 300_000;
 const MAIN = fileURLToPath(new URL('../bin/holdfast.js', import.meta.url));
 
@@ -54,12 +54,12 @@ export const migration: Bench = {
   },
 };
 
-/** Seconds. */
+/** The times of one round, in seconds. */
 interface Round {
   readonly plain: number;
   readonly cold: number;
   readonly cached: number;
-  /** Of peers, by name. */
+  /** The other tools' times, by name. */
   readonly peers: ReadonlyMap<string, number>;
 }
 
@@ -70,7 +70,7 @@ function told({ plain, cold, cached, peers }: Round): string {
 
 interface Work {
   readonly folder: string;
-  /** All files of the folder in one. */
+  /** All files of the folder, concatenated. */
   readonly script: string;
   readonly peers: readonly MigrationPeer[];
 }
@@ -108,16 +108,19 @@ async function timePeers(
   return times;
 }
 
-interface Surroundings {
+interface RunOptions {
   readonly env: Readonly<Record<string, string>>;
   readonly input?: string;
 }
 
-/** Runs a command on an empty database. @returns its time in seconds @throws with its output when it fails */
+/**
+ * Runs a command on an empty database, and returns its time in seconds.
+ * @throws with its output if it fails
+ */
 async function timeOnEmpty(
   server: TestServer,
   [program = '', ...args]: readonly string[],
-  { env, input = '' }: Surroundings,
+  { env, input = '' }: RunOptions,
 ): Promise<number> {
   const admin = await createConnection(connectionOptions(server.url()));
   await admin.query('CREATE OR REPLACE DATABASE app');
@@ -134,12 +137,12 @@ async function timeOnEmpty(
   const [code] = (await once(child, 'close')) as [number | null];
   const seconds = (performance.now() - start) / 1000;
   if (code !== 0) throw new Error(`${program} ended with ${code}: ${errors}`);
-  await requireWhole(server, program);
+  await requireComplete(server, program);
   return seconds;
 }
 
-/** Each six files of the history leave two tables, a view, two routines and a trigger. */
-async function requireWhole(server: TestServer, program: string): Promise<void> {
+/** Every six files of the history leave two tables, a view, two routines and a trigger. */
+async function requireComplete(server: TestServer, program: string): Promise<void> {
   const admin = await createConnection(connectionOptions(server.url()));
   try {
     const [[made]] = await admin.query<RowDataPacket[]>(
@@ -154,7 +157,7 @@ async function requireWhole(server: TestServer, program: string): Promise<void> 
   }
 }
 
-/** As times of the client's in the same round. */
+/** Reports the time as a multiple of the client's in the same round. */
 function measured(kind: 'cold' | 'cached', rounds: readonly Round[]): Measurement {
   const ratios = rounds.map((round) => round[kind] / round.plain);
   const seconds = median(rounds.map((round) => round[kind])).toFixed(2);
@@ -168,7 +171,7 @@ function measured(kind: 'cold' | 'cached', rounds: readonly Round[]): Measuremen
   };
 }
 
-/** Seconds of a first run, which is to be ahead of the peer's. */
+/** Reports a first run in seconds, with the other tool's time as its goal. */
 function measuredBeside({ name, title }: MigrationPeer, rounds: readonly Round[]): Measurement {
   const peer = median(rounds.map(({ peers }) => peers.get(name) ?? NaN));
   const cold = rounds.map((round) => round.cold);

@@ -1,4 +1,4 @@
-/** How much the machine itself varies: the same piece of work, timed again and again. */
+/** Measures the machine's noise by timing the same work repeatedly. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { availableParallelism } from 'node:os';
@@ -6,10 +6,10 @@ import { findProgram, type Program } from '../src/base/programs.ts';
 import { median, spread, type Measurement } from './measurement.ts';
 
 const TIMES = 11;
-/** About a tenth of a second of one core. */
+/** This takes about a tenth of a second on one core. */
 const HASHES = 60_000;
 
-/** Nothing below the spread that this shows is a difference. */
+/** Differences smaller than the reported spread are not meaningful. */
 export function measureNoise(): Measurement[] {
   work();
   const times = Array.from({ length: TIMES }, () => {
@@ -25,7 +25,7 @@ export function measureNoise(): Measurement[] {
   ];
 }
 
-/** The machine and the programs that the figures are of, on one line. */
+/** Describes the machine and the program versions in one line. */
 export function describeMachine(): string {
   return [
     `${availableParallelism()} cores`,

@@ -1,6 +1,6 @@
 /**
- * A database on a host whose CPU is about 30 times oversubscribed, as `up` runs it: three members beside a single server. A client offers
- * two writes a second at DATABASE_URL. HOLDFAST_OVERLOAD_SECONDS and HOLDFAST_OVERLOAD_TOPOLOGIES choose a shorter run.
+ * Measures each topology on a host whose CPU is about 30 times oversubscribed. A client offers two writes a second at
+ * DATABASE_URL. HOLDFAST_OVERLOAD_SECONDS and HOLDFAST_OVERLOAD_TOPOLOGIES select a shorter run.
  */
 import { spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
@@ -18,7 +18,7 @@ import type { Measurement } from './measurement.ts';
 const SECONDS = Number(process.env['HOLDFAST_OVERLOAD_SECONDS'] ?? 300);
 const TOPOLOGIES = (process.env['HOLDFAST_OVERLOAD_TOPOLOGIES'] ?? 'replication,galera,single').split(',');
 const LOOPS_PER_CORE = 30;
-/** In ms. */
+/** These three durations are in ms. */
 const WRITE_INTERVAL = 500;
 const WRITE_TIMEOUT = 60_000;
 const RECOVERY_LIMIT = 180_000;
@@ -71,7 +71,7 @@ async function measure(topology: string): Promise<Measurement[]> {
   ];
 }
 
-/** @returns when the load began, when each write was acknowledged, and when the load ended; ms */
+/** Returns the times, in ms, of the load's start, of each acknowledged write, and of the load's end. */
 async function underLoad(url: string): Promise<number[]> {
   const client = new Client(url);
   if (!(await client.run('CREATE TABLE written (id SERIAL PRIMARY KEY)')))
@@ -98,7 +98,7 @@ async function underLoad(url: string): Promise<number[]> {
   }
 }
 
-/** Connects again after any failure, as an application does. */
+/** A client that reconnects after any failure, as an application does. */
 class Client {
   readonly #url: string;
   #connection: Connection | undefined;
@@ -127,7 +127,7 @@ class Client {
   }
 }
 
-/** @returns how long it took until `database status` passed with three members ready; s */
+/** Returns the seconds until `database status` passes with three ready members. */
 async function untilHealthy(app: AppFolder): Promise<number> {
   const since = performance.now();
   while (performance.now() - since < RECOVERY_LIMIT) {

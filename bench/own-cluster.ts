@@ -1,4 +1,4 @@
-/** The names and networks of the benches' cluster, which differ from those of the tests. */
+/** The names and networks of the benchmarks' cluster, which differ from the test cluster's. */
 const NAME = 'hfbench';
 
 export const OWN_CLUSTER = {

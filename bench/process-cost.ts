@@ -1,24 +1,24 @@
-/** What a process has cost so far, as the kernel counts it: proc(5), `stat` and `smaps_rollup`. */
+/** Reads a process's resource use from `stat` and `smaps_rollup` in proc(5). */
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Clock ticks a second in /proc: USER_HZ, 100 on every Linux that Node runs on. */
+/** USER_HZ, which is 100 on every Linux that Node runs on. */
 const TICKS_PER_SECOND = 100;
 
-/** User and system time of a process and its threads so far, in seconds; in steps of 0.01. */
+/** Returns the user and system time of a process, in seconds with a resolution of 0.01. */
 export function cpuSeconds(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  // The program's name, in brackets, may hold spaces; utime and stime are fields 14 and 15 of the line.
+  // The program name in parentheses may contain spaces. utime and stime are fields 14 and 15.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
-/** Resident memory of a process in MB (10^6 bytes), shared pages included. */
+/** Returns the resident memory in MB (10^6 bytes), including shared pages. */
 export function residentMegabytes(pid: number): number {
   const kibibytes = /^Rss:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'latin1'))?.[1];
   return (Number(kibibytes) * 1024) / 1e6;
 }
 
-/** The processes that a process has started and that run. */
+/** Returns the pids of a process's children. */
 export function childrenOf(pid: number): number[] {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1')
     .split(' ')
@@ -26,12 +26,12 @@ export function childrenOf(pid: number): number[] {
     .map(Number);
 }
 
-/** Whether a process of this id runs. */
+/** Whether the process exists and is not a zombie. */
 export function isAlive(pid: number): boolean {
   return commandLine(pid).some((arg) => arg !== '');
 }
 
-/** The processes whose command line has all of these arguments. */
+/** Returns the processes whose command line has all of these arguments. */
 export function findProcesses(...args: readonly string[]): number[] {
   return readdirSync('/proc')
     .map(Number)
@@ -46,7 +46,7 @@ function commandLine(pid: number): string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
   } catch {
-    // Ended meanwhile.
+    // The process has exited.
     return [];
   }
 }

@@ -1,9 +1,9 @@
-/** Figures as a table for people. Pure. */
+/** Renders results as a text table. Pure. */
 import { format, reported, type Measurement } from './measurement.ts';
 
 const HEADINGS = ['figure', 'value', 'peer', 'ratio', 'goal', ''] as const;
 
-/** A line a figure, columns aligned; what the figures are about follows below. */
+/** Renders one aligned row per measurement, followed by the descriptions. */
 export function renderTable(measurements: readonly Measurement[]): string {
   const rows = [[...HEADINGS], ...measurements.map(cells)];
   const widths = HEADINGS.map((_, at) => Math.max(...rows.map((row) => (row[at] ?? '').length)));

@@ -1,19 +1,19 @@
-/** The configurations that the router's bench compares, and the ports that they use. Pure. */
+/** The HAProxy configurations that the router benchmark compares. Pure. */
 import { haproxyConfig } from '../src/routing/router/config/haproxy-config.ts';
 import type { BackendSpec, RouterSockets } from '../src/routing/router/config/router-spec.ts';
 
 export const HOST = '127.0.0.1';
-/** Header that names the user of the stateful service. */
+/** The user key of the stateful service. */
 export const USER_HEADER = 'x-user';
-/** What every instance answers. */
+/** The response body of every instance. */
 export const BODY = 'hello';
 export const STATELESS = 'community';
 export const STATEFUL = 'login';
 
-/** Ports of two instances. */
+/** The ports of two instances. */
 export type Pair = readonly [number, number];
 
-/** Holdfast's own, for a stateful and a stateless service whose instances are added to the running router. */
+/** Returns Holdfast's configuration for a stateful and a stateless service. Their instances are added at run time. */
 export function holdfastConfig(port: number, sockets: RouterSockets): string {
   const backend = (service: string): BackendSpec => ({ service, readyPath: '/ready', servers: [] });
   return haproxyConfig({
@@ -33,8 +33,8 @@ export function holdfastConfig(port: number, sockets: RouterSockets): string {
 }
 
 /**
- * Instances that cost next to nothing: an HAProxy that answers `BODY` by itself. On few cores whatever they
- * use is missing to what is measured.
+ * Returns an HAProxy configuration that serves `BODY` itself. It stands in for the instances, which must take little
+ * CPU from what is measured.
  */
 export function answeringConfig(ports: readonly number[], runtimeSocket: string): string {
   return `global
@@ -51,13 +51,13 @@ ${ports.map((port) => `  bind ${HOST}:${port}`).join('\n')}
 `;
 }
 
-/** A router to be: where it listens, and the ports of the instances behind it. */
+/** A router's port, and the ports of the instances behind it. */
 export interface PlaneSpec {
   readonly port: number;
   readonly instances: readonly number[];
 }
 
-/** What a person would write for round robin over some instances and no sessions. */
+/** Returns a typical hand-written round robin configuration, without sessions. */
 export function roundRobinConfig({ port, instances }: PlaneSpec, runtimeSocket: string): string {
   return `global
   nbthread 1

@@ -1,7 +1,6 @@
 /**
- * What a request costs HAProxy with Holdfast's configuration, beside the same HAProxy with the few
- * lines that a person would write. CPU time, because it varies less than throughput; in turns, because
- * the machine varies over the minutes.
+ * Compares HAProxy's CPU time per request under Holdfast's configuration and under a minimal hand-written one. CPU time
+ * varies less than throughput, and alternating cancels out the machine's drift.
  */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -29,20 +28,20 @@ import {
 } from './router-layout.ts';
 
 const ROUNDS = 12;
-/** Several seconds of HAProxy's time in all; a round must be long against the kernel's 10 ms steps. */
+/** A round must be long compared with the kernel's 10 ms accounting steps. */
 const REQUESTS = 40_000;
 const CONNECTIONS = 32;
 const USERS = 1_000;
-/** Holdfast's share may be this much above the peer's. */
+/** The goal, as a multiple of the baseline. */
 const GOAL_RATIO = 1.1;
 
 export const router: Bench = {
   title: "HAProxy's CPU time a request, with Holdfast's configuration and with a hand-written one",
   async run(progress) {
-    await using place = await Place.create();
+    await using testbed = await Testbed.create();
     const rounds: Round[] = [];
     while (rounds.length < ROUNDS) {
-      const round = await place.round();
+      const round = await testbed.round();
       const [holdfast, peer, stateful] = [round.holdfast, round.peer, round.stateful].map((us) =>
         us.toFixed(1),
       );
@@ -53,7 +52,7 @@ export const router: Bench = {
   },
 };
 
-/** HAProxy's CPU time a request in µs. */
+/** HAProxy's CPU time per request, in µs. */
 interface Round {
   readonly holdfast: number;
   readonly peer: number;
@@ -79,20 +78,20 @@ function figures(rounds: readonly Round[]): Measurement[] {
       value: Math.min(...holdfast),
       unit: 'µs',
       peer: Math.min(...peer),
-      about: 'the cheapest round of each, which the machine has disturbed least',
+      about: 'the best round of each, which had the least noise',
     },
     {
       name: 'router.stateful',
       value: median(stateful),
       unit: 'µs',
       peer: median(peer),
-      about: `owner table and pins of ${USERS} users, median, ${about(stateful)}`,
+      about: `owner table and stick table of ${USERS} users, median, ${about(stateful)}`,
     },
   ];
 }
 
 /** Both routers and the instances behind them. */
-class Place implements AsyncDisposable {
+class Testbed implements AsyncDisposable {
   readonly #resources: AsyncDisposableStack;
   readonly #peer: Routing;
   readonly #holdfast: Routing;
@@ -103,7 +102,7 @@ class Place implements AsyncDisposable {
     this.#holdfast = holdfast;
   }
 
-  static async create(): Promise<Place> {
+  static async create(): Promise<Testbed> {
     const resources = new AsyncDisposableStack();
     try {
       const folder = await mkdtemp(join(tmpdir(), 'holdfast-bench-'));
@@ -113,7 +112,7 @@ class Place implements AsyncDisposable {
       await started.haproxy('instances', (socket) => answeringConfig([...stateless, ...stateful], socket));
       const peer = await started.peer(stateless);
       const holdfast = await started.holdfast({ [STATELESS]: stateless, [STATEFUL]: stateful });
-      return new Place(resources, peer, holdfast);
+      return new Testbed(resources, peer, holdfast);
     } catch (error) {
       await resources.disposeAsync();
       throw error;
@@ -158,7 +157,7 @@ class Starter {
     return { haproxy, port };
   }
 
-  /** As the controller would: started from the file, instances and owner table over the socket. */
+  /** Starts HAProxy as the controller would, with instances and the owner table added over the socket. */
   async holdfast(instances: Readonly<Record<string, Pair>>): Promise<Routing> {
     const port = await freePort();
     const folder = await this.#subfolder('holdfast');

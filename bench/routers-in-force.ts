@@ -1,6 +1,6 @@
 /**
- * From the decision about an owner table until the last router works by it, on a cluster: from the moment in which
- * the API server tells of the published table to the one in which every router says its epoch, while `login` is scaled.
+ * Measures how long an owner table takes to reach every router on Kubernetes while `login` is scaled: from the API
+ * server's watch event until all routers report its epoch.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Informer } from '../src/kube/informer.ts';
@@ -15,14 +15,14 @@ const APP = 'community';
 const SERVICE = 'login';
 const COUNTS = [3, 2, 3, 2];
 const POLL = 5;
-/** A table that is not in force by then is a failure; ms. */
+/** The benchmark fails if a table is not active within this many ms. */
 const IN_FORCE_WITHIN = 30_000;
 
 interface ConfigMap extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/** ms until each table was in force that a later one had not overtaken. */
+/** Returns the ms until each table, or a later one, was active on every router. */
 export async function timesInForce(app: Community): Promise<number[]> {
   const end = new AbortController();
   const problems: unknown[] = [];
@@ -44,7 +44,7 @@ export async function timesInForce(app: Community): Promise<number[]> {
     const epoch = text === undefined ? 0 : decodeTableText(text).epoch;
     if (owners.hasSynced && epoch > known) {
       const wait = untilInForce(states, routers, epoch);
-      // Whoever waits for all of them is told.
+      // The error is reported by `Promise.all` below.
       wait.catch(() => undefined);
       waits.push(wait);
     }
@@ -64,14 +64,14 @@ export async function timesInForce(app: Community): Promise<number[]> {
   }
 }
 
-/** @throws when a router does not say it in time */
+/** @throws if a router does not report the epoch in time */
 async function untilInForce(states: RouterStates, routers: readonly Pod[], epoch: number): Promise<number> {
   const begun = performance.now();
   for (;;) {
     const asked = await Promise.all(routers.map((router) => states.state(router)));
     const waited = performance.now() - begun;
     if (asked.every((state) => (state?.services[SERVICE]?.epoch ?? 0) >= epoch)) return waited;
-    if (waited > IN_FORCE_WITHIN) throw new Error(`epoch ${epoch} is not in force at every router`);
+    if (waited > IN_FORCE_WITHIN) throw new Error(`epoch ${epoch} is not active on every router`);
     await sleep(POLL);
   }
 }

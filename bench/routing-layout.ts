@@ -1,11 +1,11 @@
-/** The configurations of the data planes that the bench of routing compares. Pure. */
+/** The proxy configurations that the routing benchmark compares. Pure. */
 import { haproxyConfig } from '../src/routing/router/config/haproxy-config.ts';
 import type { RouterSockets } from '../src/routing/router/config/router-spec.ts';
 import { HOST, USER_HEADER, type PlaneSpec } from './router-layout.ts';
 
 export const SERVICE = 'login';
 
-/** Holdfast's own, for one service with sessions. */
+/** Returns Holdfast's configuration for one stateful service. */
 export function ownersConfig({ port, instances }: PlaneSpec, sockets: RouterSockets, pins: boolean): string {
   return haproxyConfig({
     generation: 'bench',
@@ -30,14 +30,14 @@ export function ownersConfig({ port, instances }: PlaneSpec, sockets: RouterSock
   });
 }
 
-/** What a service behind a router is told of the user's side; Holdfast always tells it. */
+/** The forwarding headers that Holdfast always sets. */
 const FORWARDED = `
       proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
       proxy_set_header X-Forwarded-Proto $scheme;`;
 
 /**
- * nginx with one worker; it must run in a folder that it may write to.
- * @param forwards tells the service who the user is, as Holdfast does
+ * Returns a configuration for nginx with one worker, which must run in a writable folder.
+ * @param forwards whether it sets the forwarding headers, as Holdfast does
  */
 export function nginxConfig({ port, instances }: PlaneSpec, forwards: boolean): string {
   return `worker_processes 1;
@@ -71,7 +71,7 @@ ${instances.map((at) => `    server ${HOST}:${at};`).join('\n')}
 `;
 }
 
-/** Envoy's configuration, as JSON, which is YAML too. */
+/** Returns Envoy's configuration as JSON, which is valid YAML. */
 export function envoyConfig({ port, instances }: PlaneSpec, policy: 'RING_HASH' | 'MAGLEV'): string {
   const address = (at: number): object => ({ socket_address: { address: HOST, port_value: at } });
   const route = {

@@ -1,6 +1,6 @@
 /**
- * The data planes that the bench of routing compares, running, each in a folder of its own. A peer that is not
- * installed is left out. Disposing of them ends them.
+ * Starts the proxies that the routing benchmark compares, each in its own folder. Those that are not installed are
+ * skipped.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,11 +17,11 @@ import { childrenOf, cpuSeconds } from './process-cost.ts';
 import { HOST, roundRobinConfig, type PlaneSpec } from './router-layout.ts';
 import { envoyConfig, instanceName, nginxConfig, ownersConfig, SERVICE } from './routing-layout.ts';
 
-/** A running router. */
+/** A running proxy. */
 export interface Plane {
   readonly name: PlaneName;
   readonly port: number;
-  /** CPU time so far, of all that carries requests; seconds. */
+  /** Returns the CPU time so far of the process that handles requests, in seconds. */
   cpu(): number;
 }
 
@@ -34,10 +34,10 @@ export type PlaneName =
   | 'envoy ring'
   | 'envoy maglev';
 
-/** Starts a plane in a folder of its own. */
+/** Starts a proxy in its own folder. */
 export type StartPlane = (spec: PlaneSpec, folder: string, resources: AsyncDisposableStack) => Promise<Plane>;
 
-/** What is there to compare on this machine. */
+/** Returns the proxies that are available on this machine. */
 export function planesHere(searchPath: string): StartPlane[] {
   const [nginx, envoy] = [findPeer('nginx', searchPath), findPeer('envoy', searchPath)];
   return [
@@ -115,7 +115,7 @@ async function answers(port: number): Promise<void> {
   });
 }
 
-/** A folder that exists. */
+/** Creates a subfolder and returns its path. */
 export async function folderIn(parent: string, name: string): Promise<string> {
   const folder = join(parent, name);
   await mkdir(folder);

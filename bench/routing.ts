@@ -1,7 +1,6 @@
 /**
- * What routing by user costs: CPU time of a request, in turns with peers, since throughput varies far more;
- * the computing of a change of the owner table; and the time from the decision until a router works by it.
- * Envoy and nginx are compared where they are found in PATH.
+ * Measures sticky routing: the CPU time per request, the time to compute an owner table, and the time until HAProxy
+ * uses it. Envoy and nginx are included as baselines if they are installed.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,16 +21,16 @@ import { instanceName, ownersConfig, SERVICE } from './routing-layout.ts';
 import { folderIn, planesHere, type Plane, type PlaneName } from './routing-planes.ts';
 
 const ROUNDS = 8;
-/** One request of each in a round. */
+/** Each user sends one request per round. */
 const USERS = 50_000;
 const CONNECTIONS = 32;
 const INSTANCES = 4;
-/** HAProxy's time a request may be so many times that of round robin. */
+/** The goals, as multiples of round robin's CPU time. */
 const GOALS: Readonly<Partial<Record<PlaneName, number>>> = { table: 1.1, pins: 1.35 };
 
 const CHANGES = 9;
 const SIZES = [100, 1_000] as const;
-/** ms of computing, by the number of instances. */
+/** The goals for computing a table, in ms by number of instances. */
 const COMPUTING_GOALS: Readonly<Record<(typeof SIZES)[number], number>> = { 100: 10, 1_000: 50 };
 const IN_FORCE_GOAL = 100;
 
@@ -48,7 +47,7 @@ async function requestCosts(progress: (text: string) => void): Promise<Measureme
   await using resources = new AsyncDisposableStack();
   const planes = await startPlanes(resources);
   const costs = new Map<PlaneName, number[]>(planes.map(({ name }) => [name, []]));
-  // The first round warms up: it opens connections and pins every user.
+  // The first round is a warm-up that opens connections and fills the stick table.
   for (let round = 0; round <= ROUNDS; round += 1) {
     for (const plane of planes) {
       const cost = await costOf(plane);
@@ -74,7 +73,7 @@ async function startPlanes(resources: AsyncDisposableStack): Promise<Plane[]> {
   return planes;
 }
 
-/** CPU time of a request in µs. */
+/** Returns the CPU time per request, in µs. */
 async function costOf(plane: Plane): Promise<number> {
   const before = plane.cpu();
   const load = { host: HOST, port: plane.port, requests: users, body: BODY, connections: CONNECTIONS };
@@ -95,7 +94,7 @@ function costFigure(name: PlaneName, costs: readonly number[], bare: readonly nu
   };
 }
 
-/** CPU time of computing a table in ms: from nothing, and one of the members gone or added. */
+/** Measures the CPU time, in ms, of computing a table from scratch, and after removing or adding an instance. */
 function computingTimes(): Measurement[] {
   return SIZES.flatMap((size) =>
     Object.entries(OWNER_TABLES).flatMap(([kind, make]) => {
@@ -115,7 +114,7 @@ function computingTimes(): Measurement[] {
   );
 }
 
-/** Wall time from the decision until HAProxy works by it: computing, the file, the running HAProxy. */
+/** Measures the wall time of computing a table, writing its file and updating the running HAProxy. */
 async function publishingTimes(): Promise<Measurement[]> {
   const found: Measurement[] = [];
   for (const size of SIZES) {
@@ -161,20 +160,20 @@ class Publisher {
     return publisher;
   }
 
-  /** ms until HAProxy works by the table for so many instances. */
+  /** Returns the ms until HAProxy uses the table for `size` instances. */
   async change(size: number): Promise<number> {
     const start = performance.now();
     await this.#putInForce(steadyTable(this.#table, SERVICE, members(size)), this.#router);
     return performance.now() - start;
   }
 
-  /** ms until it works by a table sent by somebody who does not know what HAProxy has. */
+  /** Returns the ms until HAProxy uses a full table from a sender that does not know its current one. */
   async whole(): Promise<number> {
     const start = performance.now();
     const next = { ...this.#table, epoch: this.#table.epoch + 1 };
     await this.#putInForce(next, new HaproxyRouter(this.#haproxy.runtime));
     const time = performance.now() - start;
-    // The next change is again one to a table that the publisher knows.
+    // This resynchronises the publisher, so that the next change is a delta again.
     this.#table = { ...next, epoch: next.epoch + 1 };
     await this.#router.publishTable(this.#table);
     return time;

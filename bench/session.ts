@@ -1,6 +1,6 @@
 /**
- * What sessions cost: the guard of a request, beside the same server without it; a write with and without a second
- * owner; and how fast sessions move. Everything runs in this one process.
+ * Measures `holdfast/session`: the overhead per request, write latency with and without a backup owner, and handoff
+ * throughput. Everything runs in one process.
  */
 import { once } from 'node:events';
 import { Agent, createServer, request, type RequestListener } from 'node:http';
@@ -29,7 +29,7 @@ const VALUE = { name: 'Ann', cart: [1, 2, 3], note: 'x'.repeat(180) };
 type Value = typeof VALUE;
 
 export const session: Bench = {
-  title: 'sessions of holdfast/session: the guard, the second owner, the hand-over',
+  title: 'holdfast/session: request overhead, replication and handoff',
   async run(progress) {
     progress(`${TURNS} turns of ${REQUESTS} requests`);
     const guard = await guardCost();
@@ -47,7 +47,7 @@ async function guardCost(): Promise<Measurement[]> {
   for (let turn = 0; turn <= TURNS; turn += 1) {
     const one = await requestCost((_, response) => void response.end('ok'));
     const other = await requestCost(sessions.serve((_, response) => response.end('ok')));
-    // The first turn warms up.
+    // The first turn is a warm-up.
     if (turn > 0) {
       plain.push(one);
       guarded.push(other);
@@ -58,7 +58,7 @@ async function guardCost(): Promise<Measurement[]> {
   return [{ name: 'session.request', value: median(guarded), unit: 'µs', peer: median(plain), about }];
 }
 
-/** µs of CPU for each request, the client's included. */
+/** Returns the CPU time per request in µs, including the client's. */
 async function requestCost(listener: RequestListener): Promise<number> {
   const server = createServer(listener).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -150,7 +150,7 @@ async function writeCost(): Promise<Measurement[]> {
     value: quantile(copied, share),
     unit: 'ms',
     peer: quantile(alone, share),
-    about: 'a write until it is acknowledged; peer: without a second owner',
+    about: 'a write until it is acknowledged; peer: without a backup owner',
   });
   return [figure('session.write.p50', 0.5), figure('session.write.p99', 0.99)];
 }
@@ -183,7 +183,7 @@ async function handOverSpeed(): Promise<Measurement[]> {
   const given = await pair.ask<{ sessions: number }>(pair.one, 'POST', '/hand-over', body);
   await pair.publish({ owner: two.incarnation, second: undefined });
   const seconds = (performance.now() - start) / 1000;
-  if (given.sessions !== SESSIONS) throw new Error(`only ${given.sessions} sessions were handed over`);
+  if (given.sessions !== SESSIONS) throw new Error(`only ${given.sessions} sessions were handed off`);
   return [
     {
       name: 'session.hand-over',

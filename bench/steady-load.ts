@@ -1,18 +1,17 @@
 /**
- * Requests at a fixed rate, whatever becomes of them: an answer that is late delays no other request.
- * Each is noted with the time when it was due, so a stall shows in all that it held up.
+ * An open-loop HTTP load generator. Each request is recorded with the time when it was due, so a stall shows in every
+ * request that it delayed.
  */
 import { Agent, get } from 'node:http';
 
 export interface Outcome {
-  /** When the request was due, and when it was answered or failed; `performance.now()`, ms. */
+  /** When the request was due and when it finished, in ms from `performance.now()`. */
   readonly due: number;
   readonly done: number;
-  /** Absent when no answer came. */
+  /** Unset if there was no response. */
   readonly status?: number;
 }
 
-/** How long one request may take; ms. */
 const ANSWER_TIMEOUT_MS = 10_000;
 
 export class SteadyLoad {
@@ -30,7 +29,7 @@ export class SteadyLoad {
     this.#timer = setInterval(() => this.#catchUp(), 1);
   }
 
-  /** Sends nothing more and waits for what is under way. */
+  /** Stops sending, and waits for the requests in flight. */
   async end(): Promise<void> {
     clearInterval(this.#timer);
     await Promise.all(this.#underWay);

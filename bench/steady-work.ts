@@ -1,10 +1,10 @@
 /**
- * Work that is begun at a fixed rate, whatever becomes of it: what is late delays nothing else. Each piece is noted
- * with the time when it was due, so a stall shows in all that it held up.
+ * Starts work at a fixed rate (open loop). Each piece is timed from when it was due, so a stall shows in every piece
+ * that it delayed.
  */
 
 export interface Piece {
-  /** From when it was due until it was done; ms. */
+  /** The time from when it was due until it finished, in ms. */
   readonly ms: number;
   /** Why it failed, if it did. */
   readonly error?: string;
@@ -24,14 +24,14 @@ export class SteadyWork {
     this.#timer = setInterval(() => this.#catchUp(), 1);
   }
 
-  /** What has ended since this was called last. */
+  /** Returns the pieces that have finished since the last call. */
   take(): readonly Piece[] {
     const pieces = this.#pieces;
     this.#pieces = [];
     return pieces;
   }
 
-  /** Begins nothing more and waits for what is under way. */
+  /** Stops starting work, and waits for what is running. */
   async end(): Promise<void> {
     clearInterval(this.#timer);
     await Promise.all(this.#underWay);

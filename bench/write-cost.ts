@@ -1,24 +1,24 @@
-/** What an INSERT of one row takes at several addresses, for clients that write as fast as they can. */
+/** Measures the latency of a single-row INSERT at several addresses, with clients that write as fast as they can. */
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../src/database/connection-url.ts';
 import { median, type Measurement } from './measurement.ts';
 
 const CLIENTS = 8;
 const TURNS = 5;
-/** How long writes are counted in one turn; ms. */
+/** The duration of one turn, in ms. */
 const COUNTED = 2_000;
 
-/** URLs of databases that have the table `written (id BIGINT PRIMARY KEY)`. */
+/** The URLs of databases that have the table `written (id BIGINT PRIMARY KEY)`. */
 export interface WriteAddresses {
-  /** Of a server without others. */
+  /** A single server. */
   readonly single: string;
-  /** Of the one of several servers that takes writes. */
+  /** The primary of several servers. */
   readonly primary: string;
-  /** Of the proxy that leads to it. */
+  /** The proxy in front of that primary. */
   readonly proxy: string;
 }
 
-/** In turns, so that all meet the same machine. */
+/** Alternates between the addresses, so that the machine's drift affects all alike. */
 export async function writeCosts(title: string, addresses: WriteAddresses): Promise<Measurement[]> {
   const times: Record<keyof WriteAddresses, number[]> = { single: [], primary: [], proxy: [] };
   for (let turn = 0; turn < TURNS; turn += 1)
@@ -30,7 +30,7 @@ export async function writeCosts(title: string, addresses: WriteAddresses): Prom
       value: median(times.primary),
       unit: 'ms',
       peer: median(times.single),
-      about: `an INSERT of one row by each of ${CLIENTS} clients; the peer is one server without others`,
+      about: `an INSERT of one row by each of ${CLIENTS} clients; the peer is a single server`,
     },
     {
       name: `${title}.proxy`,
@@ -42,9 +42,9 @@ export async function writeCosts(title: string, addresses: WriteAddresses): Prom
   ];
 }
 
-/** The mean; ms. */
+/** Returns the mean latency, in ms. */
 async function writeTime(url: string): Promise<number> {
-  // Above the ids of every turn before.
+  // The ids start above those of every earlier turn.
   const first = Date.now() * 1_000;
   let written = 0;
   const clients = Array.from({ length: CLIENTS }, async () => {

@@ -8,9 +8,9 @@ import { pathToFileURL } from 'node:url';
 enableCompileCache(join(process.env.XDG_CACHE_HOME, 'holdfast'));
 const program = process.argv[2];
 for (const file of readdirSync(program, { recursive: true }).sort()) {
-  // main.js would run a verb; nothing else does anything when it is loaded.
+  // main.js would run a command. No other module has side effects.
   if (!file.endsWith('.js') || file === 'main.js') continue;
-  // A module that does not load lacks its place in the cache, and nothing else.
+  // A module that fails to load is only missing from the cache.
   await import(pathToFileURL(join(program, file)).href).catch((error) => console.error(file, error));
 }
 flushCompileCache();

@@ -1,13 +1,17 @@
 /**
- * `npm run reference`: writes the reference pages from what they describe, the schema of the file and the
- * command line. A test fails when they are stale.
+ * `npm run reference` generates the reference pages from the schema of `holdfast.yaml` and from the command line.
+ * A test fails when they are stale.
  */
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { appJsonSchema } from '../src/app/json-schema.ts';
+import { CPU_PATTERN, DURATION_PATTERN, PERCENT_PATTERN, SIZE_PATTERN } from '../src/base/units.ts';
 import { commandLine } from '../src/cli/command-line.ts';
+import { SECTIONS, type ReferenceSection } from './reference-examples.ts';
 
 interface Schema {
+  readonly type: string;
+  readonly pattern?: string;
   readonly description?: string;
   readonly default?: unknown;
   readonly enum?: readonly unknown[];
@@ -21,40 +25,76 @@ interface Schema {
 
 const GENERATED = '<!-- Written by `npm run reference`. -->';
 
-/** The reference of `holdfast.yaml`, a line for each key. */
+/** Returns the reference of `holdfast.yaml`: for each section, an example and a row for each key. */
 export function fileReference(): string {
-  const rows = keys(appJsonSchema() as Schema, '').map(
-    ({ path, schema, required }) => `| \`${path}\` | ${wordsFor(schema, required)} |`,
-  );
+  const bySection = Map.groupBy(keys(appJsonSchema() as Schema, ''), ({ path }) => sectionOf(path));
+  const sections = SECTIONS.flatMap((section) => [
+    `## ${section.title}`,
+    '',
+    `See [${section.guide.replace(/#.*/, '')}](../${section.guide}).`,
+    '',
+    '```yaml',
+    section.example,
+    '```',
+    '',
+    '| Key | Type | Default | Description |',
+    '|---|---|---|---|',
+    ...(bySection.get(section) ?? []).map(row),
+    '',
+  ]);
   return [
     '# holdfast.yaml',
     GENERATED,
     '',
-    'Durations are written `500ms`, `30s`, `10m`, `1h`; sizes `64Ki`, `10Mi`, `1Gi`; CPU `250m`, `"1"`.',
-    'NAME stands for a name that you choose.',
+    'A file needs `name` and `services`, and each service needs `run`, `image` or both. NAME stands for a name that you choose.',
+    'Each platform ignores the keys of the other. `holdfast schema` prints a JSON Schema for editors.',
     '',
-    '| key | meaning |',
-    '|---|---|',
-    ...rows,
+    'A duration is written as `500ms`, `30s`, `10m` or `1h`, a size as `64Ki`, `10Mi` or `1Gi`, CPU as `250m` or `"1"`, and a percentage as `70%`.',
     '',
+    ...sections,
   ].join('\n');
 }
 
-/** The reference of the command line: the help of every verb. */
-export function commandReference(): string {
-  const nobody = { stdout: process.stdout, stderr: process.stderr, cwd: '/', env: {} };
-  const idle = new AbortController().signal;
-  const program = commandLine({ ...nobody, interrupted: idle, hurried: idle }, () => undefined);
-  return ['# Command line', GENERATED, '', ...verbs(program, 'holdfast')].join('\n');
+/** Returns the section that names the key or its nearest parent. @throws if there is none */
+function sectionOf(path: string): ReferenceSection {
+  const section = SECTIONS.find(({ keys }) => keys.includes(path));
+  if (section !== undefined) return section;
+  const parent = path.replace(/(\[\])?\.[^.]+$/, '');
+  if (parent === path) throw new Error(`add the key ${path} to a section in scripts/reference-examples.ts`);
+  return sectionOf(parent);
 }
 
-function verbs(command: Command, name: string): string[] {
-  return command.commands.flatMap((verb) => {
-    const full = `${name} ${verb.name()}`;
-    if (verb.commands.length > 0) return verbs(verb, full);
-    const help = verb.configureHelp({ helpWidth: 100 }).helpInformation().trimEnd();
-    return [`## ${full}`, '', verb.description(), '', '```', help, '```', ''];
+/** Returns the reference of the command line: the help of every command, including the hidden ones. */
+export function commandReference(): string {
+  const streams = { stdout: process.stdout, stderr: process.stderr, cwd: '/', env: {} };
+  const idle = new AbortController().signal;
+  const program = commandLine({ ...streams, interrupted: idle, hurried: idle }, () => undefined);
+  const overview = ['```text', helpOf(program), '```', ''];
+  return ['# Command line', GENERATED, '', ...overview, ...commands(program, 'holdfast')].join('\n');
+}
+
+function commands(parent: Command, name: string): string[] {
+  const visible = parent.createHelp().visibleCommands(parent);
+  return parent.commands.flatMap((command) => {
+    const full = `${name} ${command.name()}`;
+    if (command.commands.length > 0) return commands(command, full);
+    const note = visible.includes(command)
+      ? []
+      : ['Holdfast runs this command itself, so `--help` does not list it.', ''];
+    return [`## ${full}`, '', ...note, '```text', helpOf(command), '```', ''];
   });
+}
+
+/** Captures what `--help` prints, because `helpInformation` omits the examples from `addHelpText`. */
+function helpOf(command: Command): string {
+  let help = '';
+  command.configureOutput({
+    writeOut: (text) => (help += text),
+    getOutHelpWidth: () => 100,
+    getOutHasColors: () => false,
+  });
+  command.outputHelp();
+  return help.trimEnd();
 }
 
 interface Key {
@@ -76,23 +116,33 @@ function keys(schema: Schema, path: string): Key[] {
   return typeof each === 'object' ? [...named, ...keys(each, `${path}.NAME`)] : named;
 }
 
-function wordsFor(schema: Schema, required: boolean): string {
-  const facts = [
-    required ? 'Required.' : undefined,
-    schema.enum === undefined
-      ? undefined
-      : `One of ${schema.enum.map((value) => `\`${String(value)}\``).join(', ')}.`,
-    schema.minimum === undefined ? undefined : `From ${schema.minimum} to ${schema.maximum ?? 'any'}.`,
-    isPlain(schema.default) ? `Default: \`${String(schema.default)}\`.` : undefined,
-  ];
-  return [schema.description, ...facts].filter((fact) => fact !== undefined).join(' ');
+function row({ path, schema, required }: Key): string {
+  const fallback = isPlain(schema.default) ? `\`${String(schema.default)}\`` : '';
+  return `| \`${path}\` | ${typeOf(schema)} | ${required ? 'required' : fallback} | ${schema.description ?? ''} |`;
+}
+
+/** The string types that have a unit, by their pattern in the JSON Schema. */
+const QUANTITIES: ReadonlyMap<string | undefined, string> = new Map([
+  [DURATION_PATTERN.source, 'duration'],
+  [SIZE_PATTERN.source, 'size'],
+  [CPU_PATTERN.source, 'CPU'],
+  [PERCENT_PATTERN.source, 'percentage'],
+]);
+
+function typeOf(schema: Schema): string {
+  const { type, items, additionalProperties: each } = schema;
+  if (schema.enum !== undefined) return schema.enum.map((value) => `\`${String(value)}\``).join(', ');
+  if (items !== undefined) return `list of ${typeOf(items)}s`;
+  if (typeof each === 'object') return `map of ${typeOf(each)}s`;
+  if (type === 'integer') return `integer, ${schema.minimum} to ${schema.maximum}`;
+  return QUANTITIES.get(schema.pattern) ?? type;
 }
 
 function isPlain(value: unknown): boolean {
   return ['string', 'number', 'boolean'].includes(typeof value);
 }
 
-/** The pages by their files, relative to the repository. */
+/** Returns the pages by their paths in the repository. */
 export function referencePages(): Record<string, string> {
   return {
     'docs/reference/holdfast-yaml.md': fileReference(),

@@ -1,20 +1,20 @@
-# The values of this chart are a holdfast.yaml: `name` and `services` are needed, nothing here has a
-# default of the chart's own. All keys: docs/reference/holdfast-yaml.md.
+# The values of this chart are a holdfast.yaml. `name` and `services` are required, and the chart adds
+# no defaults of its own. docs/reference/holdfast-yaml.md lists all keys.
 #
 #   helm install shop app --values holdfast.yaml
 #
 # Only `global` is not part of that file.
 global:
   holdfast:
-    # Runs the Job that waits until the application is ready, and the Pod of `helm test`.
+    # The image of the Job that waits for readiness, and of the `helm test` pod.
     image:
       repository: localhost/holdfast
-      # Empty: the chart's appVersion.
+      # Defaults to the chart's appVersion.
       tag: ''
       digest: ''
       pullPolicy: IfNotPresent
-    # How long an installation or upgrade may take until the application is ready, in seconds; less than
-    # the --timeout of helm (300), which would end it without saying why. 0: does not wait.
+    # How long an installation or upgrade waits for readiness, in seconds, or 0 not to wait. Keep it below
+    # Helm's --timeout (300), which would abort without a reason.
     waitSeconds: 270
-    # When the application is removed, its volumes and passwords are removed too.
+    # Whether uninstalling also deletes the volumes and passwords.
     deleteData: false

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: holdfast
-description: The controller that runs stateful applications so that no session, no schema and no transaction is lost.
+description: An operator for web applications with sticky sessions, rolling releases, MariaDB failover and migrations.
 type: application
 version: 0.3.0
 appVersion: '0.3.0'
@@ -16,4 +16,4 @@ annotations:
       version: v1alpha1
       name: apps.holdfast.dev
       displayName: App
-      description: An application of a few services and a database, with the keys of holdfast.yaml.
+      description: An application of services and a database. Its spec is a holdfast.yaml.

@@ -1,9 +1,9 @@
-# The image of the controller, of the routers and of what waits in the pods of services.
+# The image of the controller, the routers, and the init and drain containers of services.
 image:
   repository: localhost/holdfast
-  # Empty: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ''
-  # Taken instead of the tag if it is given: sha256:...
+  # A digest (sha256:...) takes precedence over the tag.
   digest: ''
   pullPolicy: IfNotPresent
 
@@ -13,22 +13,22 @@ databaseImage:
   tag: ''
   digest: ''
 
-# Secrets with which the controller's own image is pulled: [{ name: registry }]
+# The pull secrets for the controller's own image: [{ name: registry }]
 imagePullSecrets: []
 
-# One works, the others stand by.
+# One replica leads, and the others stand by.
 replicas: 2
 
-# The namespace whose Apps are looked after, with rights in it alone. Empty: all namespaces.
+# Restricts the controller and its permissions to one namespace. Empty means all namespaces.
 namespace: ''
 
 crd:
-  # The definition of App. It is updated with the chart, and kept when the chart is uninstalled,
-  # since with it all Apps would go.
+  # Whether to install the App CRD. It is upgraded with the chart, but kept on uninstall,
+  # because deleting it would delete every App.
   install: true
 
 rbac:
-  # Lets those who may view, edit or administer a namespace do the same with its Apps.
+  # Adds Apps to the built-in view, edit and admin roles.
   aggregate: true
 
 resources:
@@ -43,5 +43,5 @@ affinity: {}
 priorityClassName: ''
 
 networkPolicy:
-  # Lets nobody connect to the controller but for its probes' port.
+  # Denies all ingress to the controller except on its probe port.
   enabled: false

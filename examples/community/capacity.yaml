@@ -1,6 +1,6 @@
-# What members do, for `holdfast capacity`, which says how many of them the application can serve.
+# The load scenario for `holdfast capacity` and `holdfast drill`.
 
-# 5,000 members, each of whom does something every 5 seconds while she uses the page.
+# 5,000 members, each of whom sends a request every 5 seconds.
 users:
   count: 5000
   think: 5s
@@ -13,7 +13,7 @@ users:
         'Two hours in the garden',
         'For the repair of the bicycle, with new brakes and a lamp that works',
       ]
-  # The hash is that of "holdfast" at the least cost: members log in a few hundred times a day, here all at once.
+  # The password is "holdfast", hashed at the lowest cost, because unlike real members these all log in at once.
   add:
     - >-
       INSERT INTO members (email, name, password_hash, balance_cents)
@@ -25,7 +25,7 @@ users:
     - DELETE FROM members WHERE email LIKE 'load-%@example.org'
 
 headers:
-  x-user: ${email} # by which the router finds the instance with the session
+  x-user: ${email} # the routing key
   authorization: Bearer ${token}
 
 start:

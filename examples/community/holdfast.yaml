@@ -1,35 +1,35 @@
 # A small community currency: people log in, see their balance, and pay each other.
-# `holdfast up` in this folder starts all of it on this machine; Ctrl-C ends it.
+# `holdfast up` in this folder starts it on this machine, and Ctrl-C stops it.
 
 name: community
 
-# This installation is there to be tried: `holdfast capacity` may find out how much load it bears.
+# Allows `holdfast capacity` and `holdfast drill` to run without --yes.
 testing: true
 
 services:
-  # Keeps its users' sessions in memory, so each user must always meet the instance that has the session.
+  # Keeps its users' sessions in memory, so it needs sticky routing.
   login:
-    # How one instance is started. Holdfast gives it PORT and HOST to listen on, INSTANCE (its name)
-    # and DATABASE_URL (with a database account of this service's own).
+    # The command for one instance. Holdfast sets HOST and PORT to listen on, INSTANCE (its name)
+    # and DATABASE_URL (with the service's own account).
     run: node login/main.ts
-    # On a cluster an instance is started from an image instead.
+    # Kubernetes runs this image instead.
     image: localhost/community/login:1
     env:
-      # 32 random bytes, made at the first start and kept. Never written in this file.
+      # 32 random bytes, generated at the first start and kept outside this file.
       TOKEN_KEY: { generate: 32 }
     health:
-      ready: /ready # 2xx: send users
-      live: /live # 2xx: still alive; otherwise it is restarted
-      start: 30s # how long it may take to get ready
+      ready: /ready # the readiness probe
+      live: /live # the liveness probe; an instance that fails it is restarted
+      start: 30s # how long it may take to become ready
     stateful:
-      key: { header: x-user } # the header that names the user
-      idle: 15m # how long a session lives unused
-      drain: 30s # how long an instance that has to go may keep its users
-      handoff: true # login hands its sessions over (holdfast/session): they survive a release, and a crash
+      key: { header: x-user } # the header that identifies the user
+      idle: 15m # how long an unused session lives
+      drain: 30s # how long a draining instance may keep its users
+      handoff: true # with holdfast/session, sessions survive releases and crashes
     instances: { min: 2, max: 6 }
-    resources: { cpu: 100m, memory: 192Mi } # what one instance takes of a cluster's node
+    resources: { cpu: 100m, memory: 192Mi } # per pod, on Kubernetes
 
-  # Keeps nothing in memory: any instance can answer any request.
+  # Keeps nothing in memory, so any instance can serve any request.
   community:
     run: node community/main.ts
     image: localhost/community/community:1
@@ -37,15 +37,15 @@ services:
       # The same value that login has, so that each accepts the other's tokens.
       TOKEN_KEY: { service: login, key: TOKEN_KEY }
     health: { ready: /ready, live: /live, start: 30s }
-    instances: { min: 2, max: 10, cpu: 70% } # there are more of them under load
+    instances: { min: 2, max: 10, cpu: 70% } # autoscaled by CPU
     resources: { cpu: 100m, memory: 192Mi }
 
-# Which service answers which paths; the longest match wins. The path is passed on unchanged.
+# Maps path prefixes to services. The longest match wins, and paths are not rewritten.
 routes:
   /login: login
   /: community
 
-# One MariaDB server, run by Holdfast, with its data in .holdfast/ beside this file; on a cluster in a volume.
+# One MariaDB server, run by Holdfast, with its data in .holdfast/ beside this file, or in a volume on Kubernetes.
 database:
   topology: single
   storage: 1Gi
@@ -53,13 +53,13 @@ database:
 # V1__….sql, V2__….sql and so on: applied once, in order, before the services start.
 migrations:
   path: ./migrations
-  image: localhost/community/migrations:1 # the same files, for a cluster
+  image: localhost/community/migrations:1 # the same files, for Kubernetes
 
-# Every transfer gets its place in one order, which can be proved: holdfast ledger tail transfers
+# Optional. Records every transfer in a verifiable order: holdfast ledger tail transfers
 ledger:
   store: database
 
-# Requests that show that it works: the page is there, and a demo member can log in.
+# The smoke test: the page loads, and a demo member can log in.
 smoke:
   - path: /
   - path: /login/session

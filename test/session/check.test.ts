@@ -68,6 +68,6 @@ describe('holdfast session check', { concurrency: true }, () => {
     const without = await check(target.url, '--token-file', target.tokenFile);
     assert.equal(without.code, 0, without.stdout);
     assert.match(without.stdout, /not checked: name --users and --write/);
-    await lacks([target.url, '--token-file', target.tokenFile], 2, /knows a table/);
+    await lacks([target.url, '--token-file', target.tokenFile], 2, /already has a table/);
   });
 });

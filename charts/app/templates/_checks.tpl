@@ -1,6 +1,6 @@
 {{/*
-What the schema of the values cannot say in words: fails with all problems at once. The API server
-and the controller check the same again, and more.
+Checks the rules for which the values schema cannot give a useful message, and reports all problems
+at once. The API server and the controller repeat these checks, and add more.
 */}}
 {{- define "app.checks" -}}
 {{- $values := .Values -}}
@@ -50,7 +50,7 @@ and the controller check the same again, and more.
 {{- end -}}
 {{- end -}}
 
-{{/* What is wrong with the source of a variable's value; empty if nothing is. */}}
+{{/* Returns the problem with a value's source, or nothing if it is valid. */}}
 {{- define "app.sourceProblem" -}}
 {{- if or (hasKey . "from") (hasKey . "file") -}}
 from and file are for a machine; on a cluster write { secret: NAME, key: KEY }

@@ -15,7 +15,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end -}}
 
-{{/* What the restricted Pod Security Standard asks for. */}}
+{{/* The settings that the restricted Pod Security Standard requires. */}}
 {{- define "app.podSecurity" -}}
 runAsNonRoot: true
 runAsUser: 10001
@@ -29,7 +29,7 @@ readOnlyRootFilesystem: true
 capabilities: { drop: [ALL] }
 {{- end -}}
 
-{{/* The file: all values but those that are the chart's own. */}}
+{{/* The application's holdfast.yaml, which is all values except `global`. */}}
 {{- define "app.file" -}}
 {{- omit .Values "global" | toYaml -}}
 {{- end -}}

@@ -6,7 +6,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "app.labels" . | nindent 4 }}
   annotations:
-    # All of it once more, different with each release: Helm 3 sends only what differs from the last one that went well.
+    # The full spec, different in each release, because Helm 3 sends only the difference from the last successful one.
     holdfast.dev/release: {{ dict "revision" .Release.Revision "spec" (omit .Values "global") | toJson | quote }}
     {{- if .Values.global.holdfast.deleteData }}
     holdfast.dev/delete-data: "true"

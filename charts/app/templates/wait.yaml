@@ -1,4 +1,4 @@
-{{- /* Helm 3 knows nothing of an App's conditions: this Job is ready when the App is. */ -}}
+{{- /* Helm 3 ignores an App's conditions, so this Job completes when the App is ready. */ -}}
 {{- with .Values.global.holdfast -}}
 {{- if .waitSeconds -}}
 {{- $name := printf "%s-wait" $.Release.Name -}}
@@ -48,7 +48,7 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
-  # A pod that was evicted is made up for; one that says no is not asked again.
+  # An evicted pod is replaced, but one that reports a failure is not retried.
   backoffLimit: 3
   podReplacementPolicy: Failed
   podFailurePolicy:

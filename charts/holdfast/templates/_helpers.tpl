@@ -1,4 +1,4 @@
-{{/* The name of the objects: the release's, with the chart's unless it says so already. */}}
+{{/* The objects' name: the release name, plus the chart name unless it already contains that. */}}
 {{- define "holdfast.name" -}}
 {{- if contains .Chart.Name .Release.Name -}}
 {{- .Release.Name | trunc 52 | trimSuffix "-" -}}
@@ -7,7 +7,7 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The name of objects that belong to no namespace. */}}
+{{/* The name of cluster-scoped objects. */}}
 {{- define "holdfast.clusterName" -}}
 {{- printf "%s-%s" .Release.Namespace (include "holdfast.name" .) -}}
 {{- end -}}
@@ -25,7 +25,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 
-{{/* The name of an image; called with the values of the image and the default tag. */}}
+{{/* An image reference. The arguments are the image's values and the default tag. */}}
 {{- define "holdfast.image" -}}
 {{- $image := index . 0 -}}
 {{- if $image.digest -}}

@@ -1,16 +1,16 @@
-{{/* What the controller does in the namespaces of applications, and nothing else. */}}
+{{/* The controller's permissions in the applications' namespaces. */}}
 {{- define "holdfast.rules" -}}
 {{- $look := list "list" "watch" -}}
 {{- $own := concat $look (list "create" "patch" "delete") -}}
-# What is wanted, and what has become of it. A release of Helm is taken over whole.
+# Apps. The controller updates one to apply the full spec of a Helm release.
 - apiGroups: [holdfast.dev]
   resources: [apps]
   verbs: {{ concat $look (list "get" "patch" "update") | toJson }}
-# finalizers: where owner references are protected, only who may change the owner's may be owned by it.
+# Where owner references are enforced, setting one needs permission on the owner's finalizers.
 - apiGroups: [holdfast.dev]
   resources: [apps/status, apps/finalizers]
   verbs: [update]
-# What applications consist of.
+# The objects that make up an application.
 - apiGroups: [apps]
   resources: [deployments, statefulsets]
   verbs: {{ toJson $own }}
@@ -20,11 +20,11 @@
 - apiGroups: [""]
   resources: [configmaps]
   verbs: {{ append $own "update" | toJson }}
-# get: those that an App names and others made.
+# get is for the user's own Secrets that an App refers to.
 - apiGroups: [""]
   resources: [secrets]
   verbs: {{ append $own "get" | toJson }}
-# A run of migrations is never changed.
+# Migration Jobs are never modified.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: {{ concat $look (list "create" "delete") | toJson }}
@@ -37,26 +37,26 @@
 - apiGroups: [networking.k8s.io]
   resources: [ingresses]
   verbs: {{ toJson $own }}
-# Of the routers; they go with the App, never by themselves.
+# RBAC for an application's pods. These objects are deleted only together with the App.
 - apiGroups: [""]
   resources: [serviceaccounts]
   verbs: {{ concat $look (list "create" "patch") | toJson }}
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings]
   verbs: {{ concat $look (list "create" "patch") | toJson }}
-# Which instance a scale-down takes; a volume that gets its class or grows.
+# Patches choose the pod that a scale-down removes, and set a volume's class or size.
 - apiGroups: [""]
   resources: [pods, persistentvolumeclaims]
   verbs: {{ append $look "patch" | toJson }}
-# A server of a replicated database is started anew when it is due, the primary last.
+# The controller restarts database members in order, the primary last.
 - apiGroups: [""]
   resources: [pods]
   verbs: [delete]
-# A migrator on a node that does not answer is given up, so that its Job can go on.
+# A migrator on an unreachable node is marked as failed, so that its Job can continue.
 - apiGroups: [""]
   resources: [pods/status]
   verbs: [patch]
-# Used by an application's routers alone: nobody can hand over a right that he lacks.
+# Only the routers use this, but the controller cannot grant a permission that it lacks.
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: {{ toJson $look }}
@@ -65,7 +65,7 @@
   verbs: [create]
 {{- end -}}
 
-{{/* What belongs to no namespace. */}}
+{{/* The cluster-scoped permissions. */}}
 {{- define "holdfast.clusterRules" -}}
 - apiGroups: [""]
   resources: [nodes]

@@ -5,7 +5,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "holdfast.labels" . | nindent 4 }}
 spec:
-  # With one replica too: a drain of its node must not wait for ever.
+  # This also applies with one replica, so that a node drain is never blocked.
   maxUnavailable: 1
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:

@@ -1,6 +1,6 @@
 /**
- * Community: the stateless service. It serves the web page, and members, balances and transfers from
- * MariaDB. Ready means that the database answers, because without it there is nothing to serve.
+ * The stateless service. It serves the web page, and members, balances and transfers from MariaDB. It is ready only
+ * while the database responds, because it has nothing to serve otherwise.
  */
 import { checkDatabase, openPool } from '../shared/database.ts';
 import { newLifecycle, serveUntilSignal, serviceApp } from '../shared/service.ts';

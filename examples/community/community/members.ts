@@ -1,4 +1,4 @@
-/** What community reads in the members table. */
+/** The community service's queries on the members table. */
 import type { Pool } from 'mysql2/promise';
 import { withConnection } from '../shared/database.ts';
 import { readOwnWrites, type Pools } from '../shared/replicas.ts';
@@ -8,14 +8,14 @@ export interface Member {
   readonly name: string;
 }
 
-/** The first hundred members, oldest first: enough for a list to choose from. Who has just registered is in it. */
+/** Returns the first hundred members, oldest first, including one who has only just registered. */
 export function listMembers(pools: Pools): Promise<Member[]> {
   return readOwnWrites(pools, (sql) =>
     sql<Member[]>('SELECT email, name FROM members ORDER BY id LIMIT 100'),
   );
 }
 
-/** The member's name and balance, or undefined if there is no such member. */
+/** Returns a member's name and balance, or undefined if there is no such member. */
 export async function accountOf(
   pool: Pool,
   email: string,

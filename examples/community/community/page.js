@@ -1,7 +1,6 @@
 /**
- * The page's behaviour. Texts reach the document as text nodes only, so nothing that a member wrote
- * can become markup. Every request carries the token and `x-user`, by which the router finds the
- * instance of login that holds the session.
+ * The page's script. It inserts text only as text nodes, so nothing that a member wrote can become markup. Every
+ * request carries the token and `x-user`, by which the router finds the login instance with the session.
  */
 const REFRESH_MS = 4_000;
 const RETRIES = 10;
@@ -17,7 +16,7 @@ class Refused extends Error {
   }
 }
 
-/** An answer's JSON. Waits and asks again while the answer is 503; throws Refused for any other refusal. */
+/** Returns the response's JSON. It retries on 503, and throws `Refused` for any other error status. */
 async function request(method, path, { body, user, headers } = {}) {
   const options = { method, headers: { ...identity(user), ...headers } };
   if (body !== undefined) {
@@ -37,7 +36,7 @@ async function request(method, path, { body, user, headers } = {}) {
   }
 }
 
-/** Who asks: the member of the session, or before there is one the `user` who wants in. */
+/** Returns the headers that identify the logged-in member, or `user` before the login. */
 function identity(user) {
   if (state.session === undefined) return { 'x-user': user };
   return { 'x-user': state.session.email, authorization: `Bearer ${state.session.token}` };
@@ -60,7 +59,7 @@ async function logIn(email, password) {
 }
 
 async function logOut() {
-  await request('DELETE', '/login/session').catch(() => undefined); // Gone already is as good.
+  await request('DELETE', '/login/session').catch(() => undefined); // A session that is already gone is fine.
   saveSession(undefined);
   show('good', 'You are logged out.');
   render();
@@ -92,7 +91,7 @@ async function refresh() {
 
 async function pay(form) {
   const { to, amount, memo } = Object.fromEntries(new FormData(form));
-  // One key until the form changes: if an answer gets lost, pressing the button again does not pay twice.
+  // The key stays until the form changes, so pressing the button again after a lost response does not pay twice.
   form.dataset.key ??= randomKey();
   const headers = { 'idempotency-key': form.dataset.key };
   const body = { to: to.trim().toLowerCase(), cents: parseCents(amount), memo };
@@ -113,11 +112,11 @@ function explain(error) {
   } else if (error instanceof Refused) {
     show('bad', `${error.message[0].toUpperCase()}${error.message.slice(1)}.`);
   } else {
-    show('lost-contact', 'No connection to the server. The page goes on trying.');
+    show('lost-contact', 'No connection to the server. Retrying.');
   }
 }
 
-/** `kind`: good, wait, bad, or lost-contact. */
+/** Shows a notice. `kind` is good, wait, bad or lost-contact. */
 function show(kind, text) {
   const notice = element('notice');
   notice.dataset.kind = kind === 'lost-contact' ? 'wait' : kind;
@@ -126,7 +125,7 @@ function show(kind, text) {
   notice.hidden = false;
 }
 
-/** Takes the notice away, if it is of that kind. */
+/** Hides the notice, or with `kind` only a notice of that kind. */
 function clear(kind) {
   const notice = element('notice');
   if (kind === undefined || notice.dataset.reason === kind) notice.hidden = true;
@@ -194,7 +193,7 @@ function formatCents(cents) {
   return (cents / 100).toLocaleString(undefined, { minimumFractionDigits: 2, maximumFractionDigits: 2 });
 }
 
-/** Cents of a text like `12`, `12.5` or `12,50`, without floating point. */
+/** Parses an amount such as `12`, `12.5` or `12,50` into cents, without floating point. */
 function parseCents(text) {
   const [whole, fraction = ''] = text.trim().split(/[.,]/);
   return Number(whole) * 100 + Number(fraction.padEnd(2, '0'));
@@ -216,7 +215,7 @@ function saveSession(session) {
   else sessionStorage.setItem('session', JSON.stringify(session));
 }
 
-/** Runs a form's or button's work once at a time and shows what went wrong. */
+/** Runs a control's action with the control disabled, and shows any error. */
 async function act(control, work) {
   control.disabled = true;
   try {

@@ -1,4 +1,4 @@
-/** The web page: three files, read once at the start, with a policy that lets the browser run only them. */
+/** Serves the page's three files, with a content security policy that allows nothing else. */
 import { readFile } from 'node:fs/promises';
 import type { Hono } from 'hono';
 

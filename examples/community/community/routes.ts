@@ -1,4 +1,4 @@
-/** The paths of community. Any instance can answer any request: who asks is in the token. */
+/** The community service's routes. Any instance can serve any request, because the token identifies the caller. */
 import type { Hono } from 'hono';
 import { HTTPException } from 'hono/http-exception';
 import type { Pool } from 'mysql2/promise';
@@ -12,7 +12,7 @@ export interface Community {
   readonly instance: string;
   readonly tokenKey: string;
   readonly pool: Pool;
-  /** For reads, where the database has several servers. */
+  /** The pool for reads, if the database has several servers. */
   readonly replicas: Pool | undefined;
 }
 
@@ -45,11 +45,11 @@ export function addCommunityRoutes(app: Hono, { instance, tokenKey, pool, replic
 
 const NO_STORE = { 'Cache-Control': 'no-store' };
 
-/** E-mail address of the member whose token the request carries. */
+/** Returns the email address in the request's token. */
 function callerOf(authorization: string | undefined, tokenKey: string): string {
   const claims = verifyBearer(authorization, tokenKey, Date.now());
   if (claims === undefined)
-    throw new HTTPException(401, { message: 'the token is missing, false or expired' });
+    throw new HTTPException(401, { message: 'the token is missing, invalid or expired' });
   return claims.email;
 }
 

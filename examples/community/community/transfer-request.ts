@@ -1,16 +1,16 @@
-/** A transfer as its sender asks for it: pure checks, before the database is asked anything. */
+/** Validates a transfer request before the database is involved. Pure. */
 import { normaliseEmail } from '../shared/email.ts';
 
 export interface TransferRequest {
-  /** Normalised e-mail address of the member who is paid. */
+  /** The recipient's normalised email address. */
   readonly to: string;
   readonly cents: number;
   readonly memo: string;
-  /** Chosen by the sender; a request repeated with the same key is executed once. */
+  /** The idempotency key. A request that is repeated with the same key is executed once. */
   readonly key: string | null;
 }
 
-/** The request, or what is wrong with it. */
+/** Returns the request, or what is wrong with it. */
 export function readTransfer(
   body: Record<string, unknown>,
   sender: string,
@@ -32,7 +32,7 @@ export function readTransfer(
 }
 
 const LONGEST_MEMO = 512;
-/** A million; far below where numbers stop being exact. */
+/** The limit of one transfer, far below where integers stop being exact. */
 const MOST_CENTS = 100_000_000;
 
 function isAmount(value: unknown): value is number {

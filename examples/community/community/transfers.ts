@@ -1,7 +1,6 @@
 /**
- * Transfers in MariaDB. One transaction each, with both members' rows locked in the order of their ids:
- * two transfers between the same members can then never wait for each other in a circle, and a
- * sender's transfers happen one after the other, so no check is out of date when the money moves.
+ * Transfers in MariaDB. Each is one transaction that locks both members' rows in id order. So transfers cannot deadlock
+ * with each other, and a balance cannot change between its check and the update.
  */
 import type { Pool } from 'mysql2/promise';
 import { inTransaction, withConnection, type Sql } from '../shared/database.ts';
@@ -13,7 +12,7 @@ export interface Transfer {
   readonly to: string;
   readonly cents: number;
   readonly memo: string;
-  /** ISO 8601, UTC. */
+  /** The time in ISO 8601, in UTC. */
   readonly at: string;
 }
 
@@ -21,7 +20,7 @@ export type TransferResult =
   | { readonly outcome: 'done' | 'repeated'; readonly id: number }
   | { readonly outcome: 'unknown-member' | 'overdraft' | 'key-reused' };
 
-/** Moves the money, or says why not; with a key that was used for the same transfer, says so and moves nothing. */
+/** Moves the money, or returns why not. Repeating a transfer with the same key moves nothing. */
 export async function transfer(
   pool: Pool,
   sender: string,
@@ -33,7 +32,7 @@ export async function transfer(
   if (from === undefined || to === undefined) return { outcome: 'unknown-member' };
   return inTransaction(pool, async (sql) => {
     const balances = await lockedBalances(sql, [from, to]);
-    // The transaction's first plain read comes after the locks, so it sees all that was committed before them.
+    // The snapshot starts with this first plain read, after the locks, so it includes everything committed before them.
     const earlier = await earlierTransfer(sql, from, request.key);
     if (earlier !== undefined) return judgeRepeat(earlier, to, request);
     if ((balances.get(from) ?? 0) < request.cents) return { outcome: 'overdraft' };
@@ -44,7 +43,7 @@ export async function transfer(
       'INSERT INTO transfers (from_member, to_member, cents, purpose, idempotency_key) VALUES (?, ?, ?, ?, ?)',
       [from, to, request.cents, request.memo, request.key],
     );
-    // In the same transaction: the ledger has every transfer, and no other.
+    // The entry is part of the transaction, so the ledger has exactly the committed transfers.
     await sql('INSERT INTO holdfast_ledger_item (log, entry_key, payload) VALUES (?, ?, ?)', [
       'transfers',
       `transfer-${insertId}`,
@@ -54,9 +53,9 @@ export async function transfer(
   });
 }
 
-/** The member's last transfers, sent and received, newest first. */
+/** Returns a member's latest transfers, sent and received, newest first. */
 export async function lastTransfers(pool: Pool, email: string): Promise<Transfer[]> {
-  // Two ranges, each read from the end of its own index, instead of one OR that reads them whole.
+  // Each half reads only the end of its own index, whereas one query with OR would read both ranges in full.
   const statement = `
     SELECT t.id, f.email AS sender, r.email AS receiver, t.cents, t.purpose AS memo,
            CAST(UNIX_TIMESTAMP(t.created_at) * 1000 AS UNSIGNED) AS at_ms

@@ -1,25 +1,25 @@
-/** A member's session: one entry for each device that is logged in, the newest last. Pure, so that it can be run anywhere. */
+/** A member's session has one entry for each logged-in device, the newest last. Pure. */
 export interface LogIn {
   readonly id: string;
-  /** Counts the uses: a lost session shows as a count that starts anew. */
+  /** The number of calls. A lost session would show as a count that restarts. */
   readonly calls: number;
-  /** Beginning, ms since 1970. */
+  /** The time of the login, in ms since 1970. */
   readonly since: number;
 }
 
-/** With one more, the oldest goes. */
+/** Beyond this number, the oldest login is dropped. */
 const MOST_LOG_INS = 10;
 
 export function loggedIn(logIns: readonly LogIn[] = [], logIn: LogIn): readonly LogIn[] {
   return [...logIns.slice(1 - MOST_LOG_INS), logIn];
 }
 
-/** With one more call counted; as before if there is no such log-in. */
+/** Counts one more call for a login, if it exists. */
 export function called(logIns: readonly LogIn[] | undefined, id: string): readonly LogIn[] | undefined {
   return logIns?.map((logIn) => (logIn.id === id ? { ...logIn, calls: logIn.calls + 1 } : logIn));
 }
 
-/** Undefined when nobody is logged in any more. */
+/** Removes a login, and returns undefined if it was the last. */
 export function loggedOut(logIns: readonly LogIn[] = [], id: string): readonly LogIn[] | undefined {
   const left = logIns.filter((logIn) => logIn.id !== id);
   return left.length === 0 ? undefined : left;

@@ -1,6 +1,6 @@
 /**
- * Login: the stateful service. It checks passwords and keeps its sessions in memory, where `holdfast/session` takes care
- * that they move with their users, and that a crash loses none.
+ * The stateful service. It checks passwords and keeps sessions in memory, where `holdfast/session` moves them with
+ * their users and replicates them.
  */
 import { sessionsFromEnvironment } from 'holdfast/session';
 import { checkDatabase, openPool } from '../shared/database.ts';
@@ -10,7 +10,7 @@ import { addLoginRoutes } from './routes.ts';
 import type { LogIn } from './log-ins.ts';
 import { WorkQueue } from './work-queue.ts';
 
-/** Two of the four threads of Node's pool; a hundred waiting log-ins are about four seconds. */
+/** Hashing may use two of the four threads in Node's pool. A hundred waiting logins take about four seconds. */
 const HASHING = { running: 2, waiting: 100 };
 
 const settings = readSettings(process.env);
@@ -30,8 +30,8 @@ await serveUntilSignal(app, settings, lifecycle, sessions);
 await pool.end();
 
 /**
- * Login needs the database to begin, but not to stay ready: without it the sessions in memory are as
- * good as before, and no other instance has them. Only new log-ins fail, with 503.
+ * The service needs the database to become ready, but not to stay ready. Existing sessions still work without it, and
+ * only new logins fail with 503.
  */
 function onceOnly(check: () => Promise<void>): () => Promise<void> {
   let done = false;

@@ -1,8 +1,8 @@
-/** What login reads and writes in the members table. */
+/** The login service's queries on the members table. */
 import type { Pool } from 'mysql2/promise';
 import { withConnection } from '../shared/database.ts';
 
-/** Undefined if there is no such member. */
+/** Returns undefined if there is no such member. */
 export async function passwordHashOf(pool: Pool, email: string): Promise<string | undefined> {
   const rows = await withConnection(pool, (sql) =>
     sql<{ password_hash: string }[]>('SELECT password_hash FROM members WHERE email = ?', [email]),
@@ -10,7 +10,7 @@ export async function passwordHashOf(pool: Pool, email: string): Promise<string 
   return rows[0]?.password_hash;
 }
 
-/** Adds a member with the welcome balance that the table gives; false if the address is taken. */
+/** Adds a member with the table's default balance. Returns false if the address is taken. */
 export async function addMember(
   pool: Pool,
   member: { readonly email: string; readonly name: string; readonly passwordHash: string },

@@ -4,7 +4,7 @@
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 
-/** log2 of scrypt's N: 15 takes 32 MiB and about 80 ms of one core. */
+/** The base-2 logarithm of scrypt's N. 15 takes 32 MiB and about 80 ms of one core. */
 const COST = 15;
 const BLOCK_SIZE = 8;
 const HASH_BYTES = 32;
@@ -16,8 +16,8 @@ export async function hashPassword(password: string): Promise<string> {
 }
 
 /**
- * Whether the password is the one behind `stored`. Takes as long when there is none (the member is
- * unknown), so that the time tells nobody who is a member. Throws on a string of another format.
+ * Whether the password matches `stored`. It takes just as long for an unknown member, so the timing does not reveal who
+ * is registered. It throws if the hash has another format.
  */
 export async function checkPassword(password: string, stored: string | undefined): Promise<boolean> {
   const [, cost, salt, hash] = FORMAT.exec(stored ?? HASH_OF_NOBODY) ?? [];

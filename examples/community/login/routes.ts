@@ -1,6 +1,6 @@
 /**
- * The paths of login. Every request carries the header `x-user`, the normalised e-mail address: the
- * router chooses the instance by it, so that a member always meets the instance with the session.
+ * The login service's routes. Every request has the normalised email address in `x-user`, by which the router sends a
+ * member to the instance with their session.
  */
 import { randomUUID } from 'node:crypto';
 import type { Sessions } from 'holdfast/session';
@@ -15,16 +15,16 @@ import { addMember, passwordHashOf } from './members.ts';
 import { checkPassword, hashPassword } from './password.ts';
 import type { WorkQueue } from './work-queue.ts';
 
-/** Every call renews the token, so this only bounds how long community accepts one after log-out. */
+/** Every call renews the token, so this only limits how long the community service accepts one after a logout. */
 const TOKEN_LIFE_MS = 60 * 60_000;
 
 export interface Login {
   readonly instance: string;
   readonly tokenKey: string;
   readonly pool: Pool;
-  /** By the member's e-mail address, which is the router's key too. */
+  /** The sessions by email address, which is also the routing key. */
   readonly sessions: Pick<Sessions<readonly LogIn[]>, 'update'>;
-  /** Where the password hashing waits its turn. */
+  /** The queue for password hashing. */
   readonly hashing: WorkQueue;
 }
 
@@ -72,7 +72,7 @@ function answer(login: Login, email: string, { id, calls, since }: LogIn): Recor
 function ownClaims(login: Login, authorization: string | undefined, user: string | undefined): Claims {
   const claims = verifyBearer(authorization, login.tokenKey, Date.now());
   if (claims === undefined)
-    throw new HTTPException(401, { message: 'the token is missing, false or expired' });
+    throw new HTTPException(401, { message: 'the token is missing, invalid or expired' });
   if (claims.email !== user)
     throw new HTTPException(400, { message: 'x-user must be the e-mail of the token' });
   return claims;
@@ -107,7 +107,7 @@ function registration(
 }
 
 async function hashed<T>(login: Login, work: () => Promise<T>): Promise<T> {
-  // Boxed, because the queue says "refused" by undefined.
+  // The result is wrapped, because the queue returns undefined when it is full.
   const done = await login.hashing.run(async () => ({ result: await work() }));
   if (done === undefined) throw new HTTPException(503, { message: 'too many log-ins at once' });
   return done.result;

@@ -1,6 +1,6 @@
 /**
- * Bounds how much expensive work runs at once and how much may wait for it. Without it a rush of
- * log-ins would fill Node's thread pool and every other request would wait behind the hashing.
+ * Limits how much expensive work runs at once, and how much may wait. Without it, a burst of logins would fill Node's
+ * thread pool and block every other request.
  */
 export class WorkQueue {
   readonly #limits: { readonly running: number; readonly waiting: number };
@@ -11,7 +11,7 @@ export class WorkQueue {
     this.#limits = limits;
   }
 
-  /** The work's result, or undefined, without having begun it, when too much waits already. */
+  /** Returns the work's result, or undefined without running it if the queue is full. */
   async run<T>(work: () => Promise<T>): Promise<T | undefined> {
     if (this.#running < this.#limits.running) this.#running++;
     else if (this.#waiting.length >= this.#limits.waiting) return undefined;
@@ -20,7 +20,7 @@ export class WorkQueue {
       return await work();
     } finally {
       const next = this.#waiting.shift();
-      // The place goes straight to the next in line, so nobody can slip in between.
+      // The slot passes directly to the next in line, so that no newcomer can take it.
       if (next === undefined) this.#running--;
       else next();
     }

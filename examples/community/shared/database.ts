@@ -1,7 +1,6 @@
 /**
- * The way to MariaDB for both services. A pool connects on demand and drops connections that died, so
- * a restart or failover of the database costs the requests in flight an error, never the process.
- * A connection on which anything failed is destroyed, not reused: the server then rolls back by itself.
+ * Database access for both services. The pool connects on demand and drops dead connections, so a restart or failover
+ * fails only the requests in flight. A connection is destroyed after any error, which makes the server roll back.
  */
 import { createPool, type Connection, type Pool } from 'mysql2/promise';
 
@@ -9,7 +8,7 @@ const CONNECTIONS = 4;
 const WAITING_REQUESTS = 200;
 const CONNECT_TIMEOUT_MS = 2_000;
 const STATEMENT_TIMEOUT_MS = 5_000;
-/** How often a transaction is tried. */
+/** The number of attempts at a transaction. */
 const TRIES = 3;
 
 export function openPool(url: string): Pool {
@@ -22,7 +21,7 @@ export function openPool(url: string): Pool {
   });
 }
 
-/** Runs one statement with its values and gives its rows, or the header of a change. */
+/** Runs one statement, and returns its rows or its result header. */
 export type Sql = <T>(statement: string, values?: (string | number | null)[]) => Promise<T>;
 
 export async function withConnection<T>(pool: Pool, work: (sql: Sql) => Promise<T>): Promise<T> {
@@ -38,9 +37,8 @@ export async function withConnection<T>(pool: Pool, work: (sql: Sql) => Promise<
 }
 
 /**
- * Like withConnection, in one transaction: commits what `work` did unless it throws. One that the server has rolled
- * back because of a deadlock is done anew: a schema change of a table ends the transactions that have locked rows of
- * another which it refers to.
+ * Like `withConnection`, in a transaction that commits unless `work` throws. Deadlocks are retried, because altering a
+ * table aborts transactions that hold row locks in tables it references.
  */
 export async function inTransaction<T>(pool: Pool, work: (sql: Sql) => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt++) {
@@ -65,12 +63,12 @@ function transactOnce<T>(pool: Pool, work: (sql: Sql) => Promise<T>): Promise<T>
   });
 }
 
-/** Throws when the database does not answer. */
+/** Throws if the database does not respond. */
 export async function checkDatabase(pool: Pool): Promise<void> {
   await withConnection(pool, (sql) => sql('SELECT 1'));
 }
 
-/** Whether the error means "the database is away or busy, try again" and not a mistake of ours. */
+/** Whether the error means that the database is unavailable or busy, so that a retry may succeed. */
 export function isUnavailable(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   const { code = '', fatal = false } = error as Error & { code?: string; fatal?: boolean };
@@ -87,9 +85,9 @@ const RETRYABLE = new Set([
   'ER_CON_COUNT_ERROR',
   'ER_LOCK_DEADLOCK',
   'ER_LOCK_WAIT_TIMEOUT',
-  'ER_OPTION_PREVENTS_STATEMENT', // the server is read-only: a failover is under way
+  'ER_OPTION_PREVENTS_STATEMENT', // The server is read-only, as during a failover.
   'ER_SERVER_SHUTDOWN',
-  'ER_UNKNOWN_COM_ERROR', // a server of a Galera cluster has lost the others
+  'ER_UNKNOWN_COM_ERROR', // A Galera server has lost its cluster.
 ]);
 
 function sqlOn(connection: Connection): Sql {

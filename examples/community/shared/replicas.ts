@@ -1,17 +1,14 @@
-/**
- * Reading at a replica, and still reading one's own writes: a replica may be seconds behind, so it is asked to
- * catch up first.
- */
+/** Read-your-writes on a replica. A replica may lag by seconds, so each read first waits for it to catch up. */
 import type { Pool } from 'mysql2/promise';
 import { isUnavailable, withConnection, type Sql } from './database.ts';
 
-/** How long a replica may take to catch up, before the primary is asked instead. */
+/** How long a replica may take to catch up before the primary is used instead. */
 const CATCH_UP_SECONDS = 1;
 
 export interface Pools {
-  /** At DATABASE_URL. */
+  /** The pool for DATABASE_URL. */
   readonly primary: Pool;
-  /** At DATABASE_READ_URL, which is there with several servers. */
+  /** The pool for DATABASE_READ_URL, which is set only with several servers. */
   readonly replicas: Pool | undefined;
 }
 
@@ -34,7 +31,7 @@ export async function readOwnWrites<T>(
   return withConnection(primary, work);
 }
 
-/** The GTID of the last write; null in a Galera cluster, whose servers know by themselves how far the others are. */
+/** Returns the GTID of the last write, or null on Galera, where `wsrep_sync_wait` needs no position. */
 async function lastPosition(sql: Sql): Promise<string | null> {
   const [row] = await sql<{ gtid: string | null }[]>(
     'SELECT IF(@@wsrep_on, NULL, @@gtid_binlog_pos) AS gtid',
@@ -47,7 +44,7 @@ async function hasCaughtUp(sql: Sql, position: string | null): Promise<boolean> 
     await sql('SET SESSION wsrep_sync_wait = 1');
     return true;
   }
-  // Without a replica the address for reads leads to the primary, which would wait for its own write in vain.
+  // Without a replica, the read address leads to the primary, which would wait for its own write in vain.
   const statement = 'SELECT IF(@@read_only, MASTER_GTID_WAIT(?, ?), 0) AS late';
   const [row] = await sql<{ late: number }[]>(statement, [position, CATCH_UP_SECONDS]);
   return Number(row?.late) === 0;

@@ -1,8 +1,8 @@
 /**
- * What both services do alike: health, errors, the instance's name on every answer, and a graceful
- * end. On SIGTERM an instance first says that it is not ready and goes on serving; only when the
- * router has stopped sending requests does it close. Closing at once would reset connections on which
- * the router is just sending.
+ * What both services share: health checks, error responses and graceful shutdown.
+ *
+ * On SIGTERM an instance first fails its readiness probe and keeps serving. It closes only when the router has stopped
+ * sending requests, because closing at once would reset connections that are in use.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
@@ -17,18 +17,18 @@ import { isUnavailable } from './database.ts';
 import type { Settings } from './settings.ts';
 
 const BODY_LIMIT_BYTES = 16 * 1024;
-/** Longer than any router keeps an idle connection, so that the router is the one that closes. */
+/** This exceeds the router's keep-alive timeout, so that the router closes idle connections first. */
 const KEEP_ALIVE_MS = 120_000;
-/** No request for this long means that the router sends no more. */
+/** After this long without a request, the router is assumed to have stopped sending any. */
 const QUIET_MS = 300;
-/** The two limits together stay below the 10 s after which Holdfast ends an instance by force. */
+/** The two limits add up to less than the 10 s after which Holdfast kills an instance. */
 const SERVE_ON_LIMIT_MS = 5_000;
 const REQUESTS_IN_FLIGHT_LIMIT_MS = 3_000;
 
-/** One instance's part in its orderly end. */
+/** The state of an instance's graceful shutdown. */
 export interface Lifecycle {
   ending: boolean;
-  /** When the last request (health checks apart) came in, ms since 1970. */
+  /** When the last request other than a health check arrived, in ms since 1970. */
   lastRequest: number;
 }
 
@@ -36,7 +36,7 @@ export function newLifecycle(): Lifecycle {
   return { ending: false, lastRequest: 0 };
 }
 
-/** An application with health paths; `checkReady` throws while the instance can't take users. */
+/** Returns an app with health check routes. `checkReady` throws while the instance cannot take users. */
 export function serviceApp(instance: string, lifecycle: Lifecycle, checkReady: () => Promise<void>): Hono {
   const app = new Hono();
   app.onError((error, c) => {
@@ -73,9 +73,9 @@ function refuseBody(): never {
 }
 
 function asAnswer(error: Error): { status: ContentfulStatusCode; message: string } {
-  // Thrown by the routes on purpose, with words for the caller; the rest is for the log.
+  // Routes throw these on purpose, with a message for the caller. Other errors are only logged.
   if (error instanceof HTTPException) return { status: error.status, message: error.message };
-  // Of holdfast/session, which only login has: the session is on its way to another instance.
+  // holdfast/session throws this while a session is moving to another instance.
   if (error.name === 'SessionUnavailableError') return { status: 503, message: error.message };
   if (isUnavailable(error)) {
     console.error(`database: ${error.message}`);
@@ -85,17 +85,17 @@ function asAnswer(error: Error): { status: ContentfulStatusCode; message: string
   return { status: 500, message: 'internal error' };
 }
 
-/** The request's body as an object with unknown values; 400 if it is something else. */
+/** Returns the request's JSON object, or fails with 400. */
 export async function jsonBody(request: { json(): Promise<unknown> }): Promise<Record<string, unknown>> {
   const body = await request.json().catch(() => undefined);
   if (typeof body === 'object' && body !== null) return body as Record<string, unknown>;
   throw new HTTPException(400, { message: 'the body must be a JSON object' });
 }
 
-/** What a service with sessions in memory gives its server: they decide which requests run here, and until when. */
+/** The session store of a stateful service, which decides which requests run here and when the instance may exit. */
 export type SessionKeeper = Pick<Sessions<unknown>, 'serve' | 'ready' | 'left' | 'close'>;
 
-/** Serves until SIGTERM or SIGINT, then ends gracefully; resolves when everything is closed. */
+/** Serves until SIGTERM or SIGINT, then shuts down gracefully. It resolves when everything is closed. */
 export async function serveUntilSignal(
   app: Hono,
   { host, port, instance }: Settings,

@@ -1,18 +1,18 @@
-/** What Holdfast gives every instance through its environment. */
+/** The settings that Holdfast gives every instance through its environment. */
 export interface Settings {
   readonly host: string;
   readonly port: number;
-  /** Name of this instance, for example `login-1`. */
+  /** The instance's name, such as `login-1`. */
   readonly instance: string;
   /** `mysql://user:password@host:port/database` */
   readonly databaseUrl: string;
-  /** The same for reads at replicas; only with several servers. */
+  /** The URL for reads on replicas, which is set only with several servers. */
   readonly databaseReadUrl?: string;
-  /** Secret that signs the tokens, the same for both services. */
+  /** The secret that signs tokens, shared by both services. */
   readonly tokenKey: string;
 }
 
-/** Throws an Error that names every missing or useless variable, never a value. */
+/** Throws an error that names every missing or invalid variable, but never a value. */
 export function readSettings(env: NodeJS.ProcessEnv): Settings {
   const { HOST = '127.0.0.1', INSTANCE = 'local', PORT = '', DATABASE_URL = '', TOKEN_KEY = '' } = env;
   const problems = [

@@ -1,16 +1,16 @@
 /**
- * The token that login gives out and both services accept: `payload.signature`, both base64url, the
- * payload JSON, the signature HMAC-SHA256 (RFC 2104) of the encoded payload. Whoever has the key can
- * check a token without asking login, so community needs no session of its own.
+ * The token that the login service issues and both services accept. It is `payload.signature` in base64url, where the
+ * payload is JSON and the signature is its HMAC-SHA256 (RFC 2104). Any holder of the key can verify it, so the
+ * community service needs no session.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 
 export interface Claims {
-  /** Normalised e-mail address of the member. */
+  /** The member's normalised email address. */
   readonly email: string;
-  /** Id of the session in the login instance's memory. */
+  /** The session's id in the login service. */
   readonly session: string;
-  /** End of validity, ms since 1970. */
+  /** The expiry time, in ms since 1970. */
   readonly expires: number;
 }
 
@@ -19,17 +19,17 @@ export function signToken(claims: Claims, key: string): string {
   return `${payload}.${signature(payload, key).toString('base64url')}`;
 }
 
-/** The claims of a genuine token that is valid at `now` (ms since 1970), otherwise undefined. */
+/** Returns the claims of a genuine token that is valid at `now` (ms since 1970), and otherwise undefined. */
 export function verifyToken(token: string, key: string, now: number): Claims | undefined {
   const [payload, given, ...rest] = token.split('.');
   if (payload === undefined || given === undefined || rest.length > 0) return undefined;
   if (!equal(Buffer.from(given, 'base64url'), signature(payload, key))) return undefined;
-  // Parsed only now: whatever carries a genuine signature was written by signToken.
+  // The payload can be trusted now, because only `signToken` produces a valid signature.
   const claims = JSON.parse(Buffer.from(payload, 'base64url').toString()) as Claims;
   return now < claims.expires ? claims : undefined;
 }
 
-/** The same for an `Authorization: Bearer …` header (RFC 6750). */
+/** Like `verifyToken`, for an `Authorization: Bearer …` header (RFC 6750). */
 export function verifyBearer(header: string | undefined, key: string, now: number): Claims | undefined {
   const token = /^Bearer ([\w.-]+)$/i.exec(header ?? '')?.[1];
   return token === undefined ? undefined : verifyToken(token, key, now);

@@ -21,7 +21,7 @@ metadata:
   labels: {{- include "app.labels" . | nindent 4 }}
   annotations:
     helm.sh/hook: test
-    # Uninstalling removes no hooks; its log is told by the policy below.
+    # Uninstalling does not delete hooks, so the pod is deleted on success, and the policy below prints its log.
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:

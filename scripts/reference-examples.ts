@@ -1,0 +1,144 @@
+/** The examples in the reference of `holdfast.yaml`. A test checks that each is valid. */
+
+export interface ReferenceSection {
+  readonly title: string;
+  /** The section documents these keys, and all below them that no other section names. */
+  readonly keys: readonly string[];
+  /** The page under docs/ that explains the topic. */
+  readonly guide: string;
+  /** YAML for one or more top-level keys. */
+  readonly example: string;
+}
+
+export const SECTIONS: readonly ReferenceSection[] = [
+  {
+    title: 'Application',
+    keys: ['name', 'testing', 'paused', 'imagePullSecrets', 'logs'],
+    guide: 'concepts.md',
+    example: `name: shop
+testing: true
+imagePullSecrets: [{ name: registry }]
+logs: { size: 50Mi }`,
+  },
+  {
+    title: 'Services',
+    keys: ['services'],
+    guide: 'applications.md',
+    example: `services:
+  web:
+    run: node web.js
+    image: registry.example/shop/web:1.4.0
+    resources: { cpu: 250m, memory: 256Mi }
+  mail: { run: node mail.js, port: none, stop: 1m }`,
+  },
+  {
+    title: 'Environment variables',
+    keys: ['services.NAME.env'],
+    guide: 'applications.md#environment-variables-and-secrets',
+    example: `services:
+  web:
+    run: node web.js
+    env:
+      LOG_LEVEL: { value: info }
+      COOKIE_KEY: { generate: 32 }
+      API_KEY: { secret: shop, key: api-key }`,
+  },
+  {
+    title: 'Health checks',
+    keys: ['services.NAME.health'],
+    guide: 'applications.md#health-checks',
+    example: `services:
+  web:
+    run: node web.js
+    health: { ready: /ready, live: /live, start: 2m, headers: { Host: shop.example } }`,
+  },
+  {
+    title: 'Sticky sessions',
+    keys: ['services.NAME.stateful'],
+    guide: 'routing.md',
+    example: `services:
+  web:
+    run: node web.js
+    stateful:
+      key: { cookie: sid, assign: true }
+      idle: 30m
+      handoff: true`,
+  },
+  {
+    title: 'Scaling',
+    keys: ['services.NAME.instances'],
+    guide: 'scaling.md',
+    example: `services:
+  web:
+    run: node web.js
+    instances: { min: 2, max: 20, cpu: 70% }`,
+  },
+  {
+    title: 'Routes',
+    keys: ['routes'],
+    guide: 'routing.md',
+    example: `services:
+  web: { run: node web.js }
+  api: { run: node api.js }
+routes:
+  /api: api
+  /: web`,
+  },
+  {
+    title: 'Router',
+    keys: ['router'],
+    guide: 'https-and-proxies.md',
+    example: `router:
+  host: 0.0.0.0
+  service: LoadBalancer
+  tls: { secret: shop-tls }
+  trustedProxies: [10.0.0.0/8]`,
+  },
+  {
+    title: 'Database',
+    keys: ['database'],
+    guide: 'database.md',
+    example: `database:
+  topology: replication
+  instances: 3
+  memory: 1Gi
+  storage: 50Gi`,
+  },
+  {
+    title: 'External database',
+    keys: ['database.url', 'database.replicas'],
+    guide: 'backfills.md#waiting-for-replicas',
+    example: `database:
+  topology: external
+  url: { secret: shop-database, key: url }
+  replicas: { secret: shop-database, key: replicas }`,
+  },
+  {
+    title: 'Migrations',
+    keys: ['migrations'],
+    guide: 'migrations.md',
+    example: `database: { topology: single }
+migrations:
+  path: ./migrations
+  image: registry.example/shop/migrations:1.4.0`,
+  },
+  {
+    title: 'Ledger',
+    keys: ['ledger'],
+    guide: 'ledger.md',
+    example: `database: { topology: single }
+ledger: { store: database }`,
+  },
+  {
+    title: 'Smoke test',
+    keys: ['smoke'],
+    guide: 'kubernetes.md#installation',
+    example: `smoke:
+  - path: /
+  - method: POST
+    path: /search
+    headers: { content-type: application/json }
+    body: '{ "text": "bread" }'
+    status: 200`,
+  },
+];
