@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { liquibaseChangelog } from './liquibase-changelog.ts';
 
-test('each stretch of a file with the same delimiter is a change of its own', () => {
+test('each section of a file with the same delimiter becomes its own changeset', () => {
   const history = new Map([
     ['V1__t.sql', 'CREATE TABLE t (id INT);\n'],
     ['V2__r.sql', 'DELIMITER //\nCREATE PROCEDURE p() BEGIN SELECT 1; END//\nDELIMITER ;\nCALL p();\n'],

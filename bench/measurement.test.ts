@@ -18,7 +18,7 @@ test('the median of an even number of values is the mean of the two in the middl
   assert.equal(median([4, 1, 3, 2]), 2.5);
 });
 
-test('there is no median of nothing', () => {
+test('the median of no values is an error', () => {
   assert.throws(() => median([]), RangeError);
 });
 

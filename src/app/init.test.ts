@@ -21,7 +21,7 @@ function commands(app: App): Record<string, string | undefined> {
   return Object.fromEntries(app.services.map(({ name, run }) => [name, run]));
 }
 
-/** Makes every example real: takes the `#` away that stands right before a key. */
+/** Enables every example, by removing each `#` that directly precedes a key. */
 function withExamples(text: string): string {
   return text.replace(/^( *)#(?=\S| {2})/gm, '$1');
 }
@@ -56,7 +56,7 @@ test('without a start script the main file, then a usual entry file is run', () 
   assert.deepEqual(commands(init({ files: ['server.js'] })), { shop: 'node server.js' });
 });
 
-test('several folders with programs become services, and a likely front gets /', () => {
+test('several folders with programs become services, and the likely frontend gets /', () => {
   const app = init({
     subfolders: [
       { path: 'login', files: ['main.ts'] },
@@ -78,12 +78,12 @@ test('several folders with programs become services, and a likely front gets /',
   });
 });
 
-test('the modules of a program that starts by itself are no services', () => {
+test('the modules of a program with its own start command are not services', () => {
   const subfolders = ['models', 'routes'].map((path) => ({ path, files: ['index.js'] }));
   assert.deepEqual(commands(init({ files: ['server.js'], subfolders })), { shop: 'node server.js' });
 });
 
-test('a client of MariaDB brings a database', () => {
+test('a MariaDB client dependency adds a database', () => {
   for (const client of ['mysql2', 'mariadb', '@prisma/client']) {
     const app = init({ package: packageOf({ dependencies: ['hono', client] }) });
     assert.equal(app.database?.topology, 'single', client);
@@ -92,7 +92,7 @@ test('a client of MariaDB brings a database', () => {
   assert.equal(init({}).database, undefined);
 });
 
-test('a folder of migrations brings them and a database', () => {
+test('a migrations folder adds migrations and a database', () => {
   const app = init({ migrationFolders: ['db/migrations', 'sql'] });
   assert.deepEqual(app.migrations, { path: './db/migrations' });
   assert.equal(app.database?.topology, 'single');
@@ -199,7 +199,7 @@ const someFacts = fc.record(
   { requiredKeys: ['folderName', 'files', 'subfolders', 'migrationFolders'] },
 );
 
-test('what it writes can be used, also with every example made real', () => {
+test('the generated file is valid, also with every example enabled', () => {
   fc.assert(
     fc.property(someFacts, (facts) => {
       const text = initFile(facts);

@@ -11,7 +11,10 @@ interface Place {
   readonly insideLogic: boolean;
 }
 
-/** Every schema inside `schema`, itself included; keys of the user such as `properties.not` are no logic. */
+/**
+ * Returns `schema` and every schema inside it. A property named like a keyword, such as `properties.not`, is not
+ * treated as one.
+ */
 function schemasIn(schema: unknown, path = '', insideLogic = false): Place[] {
   if (!isMap(schema)) return [];
   const inner = (key: string, value: unknown): Place[] => {
@@ -27,7 +30,7 @@ function schemasIn(schema: unknown, path = '', insideLogic = false): Place[] {
   return [{ path, schema, insideLogic }, ...entriesOf(schema).flatMap(([key, value]) => inner(key, value))];
 }
 
-test('the schema is structural: outside of logic one type each, inside of it none', () => {
+test('the schema is structural: each node has one type, except inside conditions', () => {
   const places = schemasIn(appJsonSchema());
   assert.ok(places.some(({ insideLogic }) => insideLogic));
   for (const { path, schema, insideLogic } of places) {
@@ -55,13 +58,13 @@ test('every object is strict or a map', () => {
 
 test('every key has one sentence for an editor', () => {
   for (const { path, schema, insideLogic } of schemasIn(appJsonSchema())) {
-    // The names below these are the user's own.
+    // The keys below these paths are chosen by the user.
     if (insideLogic || path === '.routes.*' || path === '.smoke[].headers.*') continue;
     assert.match(String(schema['description']), /^\S.{5,100}\.$/, path);
   }
 });
 
-test('patterns are understood by tools in Go, which know no look-around', () => {
+test('patterns avoid look-around, which Go does not support', () => {
   assert.doesNotMatch(JSON.stringify(appJsonSchema()), /\(\?[=!<]/);
 });
 

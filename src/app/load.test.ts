@@ -62,7 +62,7 @@ test('a file and its folder name the same application', () =>
     assert.equal((await loadApp('a/b/other.yaml', folder)).folder, join(folder, 'a/b'));
   }));
 
-test('problems name the file as seen from where the user stands', () =>
+test('problems name the file relative to the working directory', () =>
   inFolder(async (folder) => {
     await put(folder, { 'a/holdfast.yaml': 'name: shop\n', 'b/x': '' });
     const messageFrom = (cwd: string): Promise<string> =>

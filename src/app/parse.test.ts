@@ -6,7 +6,7 @@ import { FileError } from './file-error.ts';
 import { appFromData, parseApp } from './parse.ts';
 import { inSoak } from '../../test/support/soak.ts';
 
-/** The problems of a text as they are printed, without the file's name. */
+/** Returns a text's problems as they are printed, without the file name. */
 function problemsOf(text: string): string[] {
   try {
     parseApp(text, 'holdfast.yaml');
@@ -17,7 +17,7 @@ function problemsOf(text: string): string[] {
   }
 }
 
-/** A valid file with these lines inside its only service. */
+/** Returns a valid file with these lines added to its only service. */
 function withService(...lines: string[]): string {
   return [
     'name: shop',
@@ -28,7 +28,7 @@ function withService(...lines: string[]): string {
   ].join('\n');
 }
 
-/** A valid file with these lines at its end. */
+/** Returns a valid file with these lines appended. */
 function withTop(...lines: string[]): string {
   return [withService(), ...lines].join('\n');
 }
@@ -195,7 +195,7 @@ smoke:
   ]);
 });
 
-test('a number of instances by load has an amount that its percentage is of', () => {
+test('an autoscaling percentage gets a default resource request', () => {
   const resources = (more: string): unknown =>
     parseApp(withService(...more.split('\n')), 'x').services[0]?.resources;
   assert.deepEqual(resources('instances: { cpu: 70% }'), { cpu: 100 });
@@ -206,7 +206,7 @@ test('a number of instances by load has an amount that its percentage is of', ()
   assert.equal(resources('resources: {}'), undefined);
 });
 
-test('the names of a service and its application fit into the names of a cluster', () => {
+test('the names of a service and its application fit into Kubernetes object names', () => {
   const named = (app: number, service: number): string =>
     `name: ${'a'.repeat(app)}\nservices: { ${'s'.repeat(service)}: { run: x } }`;
   assert.deepEqual(problemsOf(named(23, 22)), []);
@@ -217,7 +217,7 @@ test('the names of a service and its application fit into the names of a cluster
   );
 });
 
-test('plain data is judged as a file is, without places', () => {
+test('raw data is validated like a file, without positions', () => {
   const data = { name: 'shop', services: { web: { image: 'web', stop: '5s' } } };
   assert.deepEqual(appFromData(data), parseApp(JSON.stringify(data), 'x'));
   assert.throws(
@@ -263,7 +263,7 @@ test('an external database has its URL, perhaps replicas, and nothing else', () 
   );
 });
 
-test('every problem comes at once, in the order of the file, with its place', () => {
+test('all problems are reported at once, in file order, with their positions', () => {
   const text = `name: Shop
 services:
   login:
@@ -320,7 +320,7 @@ test('a missing key is placed at its parent', () => {
   );
 });
 
-test('a worker gets no requests, and nobody asks it anything', () => {
+test('a worker gets no routes, health checks or sessions', () => {
   const services = 'services: { web: { run: x }, mail: { run: y, port: none } }';
   const app = parseApp(`name: shop\n${services}`, 'x');
   assert.deepEqual(app.routes, [{ path: '/', service: 'web' }]);
@@ -334,7 +334,7 @@ test('a worker gets no requests, and nobody asks it anything', () => {
   assertProblem(withService('port: 3000'), '5:11  services.web.port: expected none, for a worker');
 });
 
-test('each key is judged by itself', () => {
+test('each key is validated by itself', () => {
   const cases: [text: string, start: string][] = [
     [withService('env: { PORT: { value: "1" } }'), '5:12  services.web.env.PORT: this name cannot be used'],
     [withService('env: { a-b: { value: "1" } }'), '5:12  services.web.env.a-b: this name cannot be used'],
@@ -448,7 +448,7 @@ test('each key is judged by itself', () => {
     [withService('instances: { memory: 101% }'), '5:26  services.web.instances.memory: expected a percent'],
     [
       withService('stateful: { key: { header: x } }', 'instances: { cpu: 70% }'),
-      '6:18  services.web.instances.cpu: remove it: the instances of a stateful service',
+      '6:18  services.web.instances.cpu: remove it: users stick to the instances of a stateful service',
     ],
     [
       withTop('router: { service: Nodeport }'),
@@ -494,7 +494,7 @@ test('several services need routes, and the message shows how', () => {
   );
 });
 
-test('references lead to a variable and never in a circle', () => {
+test('references must name a variable and must not form a cycle', () => {
   assertProblem(
     withService('env: { A: { service: web, key: TOKN }, TOKEN: { generate: 16 } }'),
     '5:36  services.web.env.A.key: the service web has no variable "TOKN" in its env; did you mean "TOKEN"?',
@@ -530,7 +530,7 @@ test('several servers need a topology that has them', () => {
   assert.equal(database?.topology === 'replication' && database.instances, 3);
 });
 
-test('what a service cannot follow is refused with the reason', () => {
+test('an autoscaling target that does not fit the service is rejected with the reason', () => {
   const refused = (text: string, words: RegExp): void => {
     assert.throws(() => parseApp(withService(...text.split('\n')), 'holdfast.yaml'), words);
   };
@@ -568,7 +568,7 @@ test('only several servers have a failover timeout, from 1s to 60s', () => {
   assert.equal(database?.topology === 'replication' && database.failoverTimeout, 60_000);
 });
 
-test('what is designed but not built is refused with a word of its own', () => {
+test('the unbuilt ledger store has its own message', () => {
   const cases: [text: string, path: string, word: string][] = [
     [
       withTop('database: { topology: single }\nledger: { store: jetstream }'),
@@ -605,7 +605,7 @@ test('no message shows the value of a variable or a URL', () => {
   }
 });
 
-test('text that is no plain YAML is refused with its place', () => {
+test('text that is not plain YAML is rejected with its position', () => {
   const cases: [text: string, start: string][] = [
     ['', '1:1  the file is empty'],
     ['# only a comment\n', '1:1  the file is empty'],
@@ -627,7 +627,7 @@ test('text that is no plain YAML is refused with its place', () => {
   for (const [text, start] of cases) assertProblem(text, start);
 });
 
-test('a byte order mark and CRLF change nothing, not even places', () => {
+test('a byte order mark and CRLF change nothing, not even positions', () => {
   const text = withService('stop: 5s');
   assert.deepEqual(parseApp(`\uFEFF${text.replaceAll('\n', '\r\n')}\r\n`, 'x'), parseApp(text, 'x'));
   assertProblem(
@@ -640,7 +640,7 @@ test('a byte order mark and CRLF change nothing, not even places', () => {
   );
 });
 
-test('a text nested beyond measure is refused, not a crash', () => {
+test('extremely deep nesting is rejected without a crash', () => {
   for (const [open, close] of [
     ['[', ']'],
     ['{a: ', '}'],
@@ -673,7 +673,7 @@ const nearlyValid = fc.letrec((tie) => ({
   ),
 })).node;
 
-test('whatever the text, there is an application or a list of problems with places in the text', () => {
+test('any text gives an application, or problems with positions inside the text', () => {
   const texts = fc.oneof(
     fc.string({ unit: 'binary', maxLength: 60 }),
     fc.string({ unit: fc.constantFrom(...'ab:-\n \t{}[]&*!|>"\'#%@,?\r'.split('')), maxLength: 30 }),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { UserError } from '../base/errors.ts';
 import { openCheckpoint, openNote, signCheckpoint, signingKey, verifierKey } from './checkpoint.ts';
 
-/** The example of https://c2sp.org/signed-note, signed by somebody else's program. */
+/** The example from https://c2sp.org/signed-note, which another implementation signed. */
 const VERIFIER = 'PeterNeumann+c74f20a3+ARpc2QcUPDhMQegwxbzhKqiBfsVkmqq/LDE4izWy10TW';
 const NOTE = `If you think cryptography is the answer to your problem,
 then you don't know what your problem is.
@@ -11,7 +11,7 @@ then you don't know what your problem is.
 — PeterNeumann x08go/ZJkuBS9UG/SffcvIAQxVBtiFupLLr8pAcElZInNIuGUgYN1FFYC2pZSNXgKvqfqdngotpRZb6KE6RyyBwJnAM=
 `;
 
-test("a note of somebody else's is known by its signature", () => {
+test('a note from another implementation is verified', () => {
   assert.equal(openNote(NOTE, VERIFIER), NOTE.slice(0, NOTE.indexOf('\n\n') + 1));
   assert.throws(() => openNote(NOTE.replace('problem', 'poem'), VERIFIER), /not signed by PeterNeumann/);
 });
@@ -25,7 +25,7 @@ test('a checkpoint says what was signed', () => {
   assert.deepEqual(openCheckpoint(note, verifierKey('shop/orders', key)), checkpoint);
 });
 
-test('one that was changed, is about another log or is signed by somebody else is refused', () => {
+test('a checkpoint that is altered, for another log or signed by another key is rejected', () => {
   const note = signCheckpoint(checkpoint, key);
   const verifier = verifierKey('shop/orders', key);
   const other = signingKey(Buffer.alloc(32, 8).toString('base64url'));

@@ -58,7 +58,7 @@ class Installation {
     return new LogGuard(store, 'shop', SAMPLE_KEY);
   }
 
-  /** As a batch does, it appends only to the tree that the guard trusts. */
+  /** Like a batch, this appends only to the tree that the guard trusts. */
   append(guard: LogGuard, payload: string): void {
     if (!guard.trusts(LOG, treeOf(this.payloads))) return;
     this.payloads.push(payload);
@@ -86,7 +86,7 @@ const histories = fc.array(fc.tuple(fc.constantFrom(...ACTIONS), fc.nat(1), fc.n
   maxLength: 80,
 });
 
-/** Runs two processes that both believe to lead, and returns an origin under which two histories were signed. */
+/** Runs two processes that both believe they lead, and returns any origin under which two histories were signed. */
 async function forkIn(history: readonly [(typeof ACTIONS)[number], number, number][], compares: boolean) {
   const app = Object.assign(new Installation(), { compares });
   const guards = [app.guard(), app.guard()];
@@ -171,7 +171,7 @@ test('a halt names the lost receipts, also those that were acknowledged after th
   );
 });
 
-test('a head with the right root and other hashes at its edge is not trusted', async () => {
+test('a head with the right root but a wrong frontier is not trusted', async () => {
   const app = Object.assign(new Installation(), { payloads: ['a', 'b', 'c'] });
   app.notes.set(LOG, sampleCheckpoint(sampleEntries(app.payloads)));
   app.forgedHead = { size: 3, frontier: [treeRoot(treeOf(app.payloads))] };

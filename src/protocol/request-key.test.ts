@@ -9,7 +9,7 @@ function request(headers: Record<string, string>, url = '/'): IncomingMessage {
   return { rawHeaders: Object.entries(headers).flat(), url } as unknown as IncomingMessage;
 }
 
-/** A text as Node gives the bytes of a header. */
+/** Encodes text as Node presents a header's bytes. */
 function asHeader(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }
@@ -36,7 +36,7 @@ test('the slot is that of the bytes, the key is the text', () => {
   assert.deepEqual(found, { key, slot: slotOf(key) });
 });
 
-test('bytes that are not UTF-8 are no name of a user', () => {
+test('bytes that are not UTF-8 are not a valid user key', () => {
   assert.equal(requestKey(parseKeySource('header:x-user'), request({ 'x-user': '\xe9' })), 'invalid');
 });
 

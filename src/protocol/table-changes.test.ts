@@ -10,7 +10,7 @@ import type { ToldTable } from './told-table.ts';
 
 const MOST = 2_048;
 
-/** Who is named, in this order, and who gets which slots; undefined in place of a name is nobody. */
+/** The members of a table in order, and their slots. An undefined name means no instance. */
 interface Step {
   readonly order: readonly number[];
   readonly seats: readonly { slot: number; count: number; owner: number; second: number }[];
@@ -18,7 +18,7 @@ interface Step {
 
 const NAMES = ['a', 'b', 'c', 'd', undefined];
 
-/** Whoever is not named any more loses its slots. */
+/** Returns the next table. An instance that is no longer named loses its slots. */
 function following(before: TestTable, { order, seats }: Step): TestTable {
   const ids = order.flatMap((name) => NAMES[name] ?? []);
   const members = ids.map((id) => ({ id, incarnation: id, url: `${id}:1`, http: `${id}:2` }));
@@ -51,7 +51,7 @@ const step = fc.record({
   ),
 });
 
-test('changes make any table since then into the one that is told whole', () => {
+test('a delta turns any table since its base into the full table', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 2, maxLength: 6 }), fc.nat(5), (steps, first) => {
       const made: TestTable[] = [];
@@ -72,14 +72,14 @@ test('changes make any table since then into the one that is told whole', () => 
   );
 });
 
-test('a table that has changed in too many places is not told by its changes', () => {
+test('a table with too many changes is not sent as a delta', () => {
   const seats = Array.from({ length: 4 }, (_, at) => ({ slot: 2 * at, count: 1, owner: 0, second: 1 }));
   const table = told(following(NO_TABLE, { order: [0, 1], seats }));
   assert.equal(encodeChanges(table, 0, 4)?.changes.length, 4);
   assert.equal(encodeChanges(table, 0, 3), undefined);
 });
 
-test('changes that cannot be are refused', () => {
+test('invalid deltas are rejected', () => {
   const seats = [{ slot: 0, count: SLOTS, owner: 0, second: 1 }];
   const first = following(NO_TABLE, { order: [0, 1], seats });
   const next = following(first, { order: [0, 1], seats: [{ slot: 3, count: 2, owner: 1, second: 0 }] });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AwakeTime } from './awake-time.ts';
 
-test('time goes as fast as the clock while there are ticks, and hardly while there are none', () => {
+test('awake time follows the clock while there are ticks, and nearly stops without them', () => {
   let clock = 1000;
   const time = new AwakeTime(() => clock);
   assert.equal(time.now(), 0);

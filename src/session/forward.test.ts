@@ -1,4 +1,4 @@
-/** A request reaches the owner of its slot, whatever family the owner's address is of. */
+/** Checks that forwarding works for every address family. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Agent, createServer, type RequestListener, type Server } from 'node:http';
@@ -20,7 +20,7 @@ function urlOf(server: Server): string {
 }
 
 for (const host of ['127.0.0.1', '::1'])
-  test(`an owner at ${host} answers what another instance passes on`, async () => {
+  test(`an owner at ${host} serves what another instance forwards`, async () => {
     await using owner = await listening(host, ({ url }, response) => response.end(`owner of ${url ?? ''}`));
     const [agent, peers] = [new Agent(), new QuietPeers()];
     const to = { http: urlOf(owner), epoch: 1, token: 'secret', agent, peers };

@@ -15,14 +15,14 @@ const IDLE_MS = 80_000;
 
 interface Told {
   readonly epoch: number;
-  /** Ids, as in `ab`: `a` owns, `b` is the backup owner; `-` is nobody. */
+  /** The members' ids: `ab` means that `a` is the owner and `b` the backup owner, and `-` means none. */
   readonly seat: string;
   readonly term?: number;
   readonly since?: readonly [number, number];
   readonly gone?: readonly string[];
 }
 
-/** A table of one slot. */
+/** Returns a table with one slot. */
 function table({ epoch, seat, term = epoch, since = [1, 1], gone = [] }: Told): ToldTable {
   const index = (id: string | undefined): number => {
     const at = MEMBERS.findIndex((member) => member.id === id);
@@ -51,7 +51,7 @@ function copyOf(from: Keeper, to: string, now: number): Copy {
   return copy;
 }
 
-/** Lets an owner's copies reach the backup owner and be answered. */
+/** Delivers an owner's copies to the backup owner, and the responses back. */
 function copyAll(from: Keeper, to: Keeper, now: number): void {
   for (let copy = from.nextCopy('b1', now); copy !== undefined; copy = from.nextCopy('b1', now)) {
     from.copyAnswered('b1', copy.sequence, { answer: to.takeCopy(copy, now), now });
@@ -63,7 +63,7 @@ function write(to: Keeper, key: string, text: string, ticket: number): boolean {
   return to.write(0, key, { text, formatVersion: 1, ticket, now: 0 });
 }
 
-/** An owner `a` and its backup owner `b`, with everything copied at the time 0. */
+/** Returns an owner `a` and its backup owner `b`, fully replicated at time 0. */
 function pair(): [Keeper, Keeper] {
   const [a, b] = [keeper('a'), keeper('b')];
   for (const one of [a, b]) one.tell(table({ epoch: 1, seat: 'ab' }), 0);
@@ -71,13 +71,13 @@ function pair(): [Keeper, Keeper] {
   return [a, b];
 }
 
-test('an instance that knows no table lets everyone wait', () => {
+test('an instance without a table makes every request wait', () => {
   const a = keeper('a');
   assert.deepEqual(a.admit(0, 0), { to: 'wait' });
   assert.equal(a.access(0, 0), 'wait');
 });
 
-test('an owner answers for as long as its backup owner has promised, and no longer', () => {
+test('an owner serves only while it has the lease from its backup owner', () => {
   const [a] = pair();
   assert.equal(a.admit(0, LEASE_MS - 1).to, 'run');
   const run = a.begin(0);
@@ -86,7 +86,7 @@ test('an owner answers for as long as its backup owner has promised, and no long
   assert.equal(a.mayAnswer(run, LEASE_MS), 'wait');
 });
 
-test('the answer of a request that ran longer than the right goes out when the right has come again', () => {
+test('the response of a request that outlasted the lease is sent once the lease is renewed', () => {
   const [a, b] = pair();
   const run = a.begin(0);
   assert.equal(a.mayAnswer(run, LEASE_MS), 'wait');
@@ -99,7 +99,7 @@ test('the answer of a request that ran longer than the right goes out when the r
   assert.equal(a.mayAnswer(run, LEASE_MS), 'no', 'another instance had the slot meanwhile');
 });
 
-test('an answer of a backup owner that knows a newer table gives no right', () => {
+test('a backup owner with a newer table grants no lease', () => {
   const [a, b] = pair();
   b.tell(table({ epoch: 2, seat: 'ab', term: 1 }), HEARTBEAT_MS);
   const copy = copyOf(a, 'b1', HEARTBEAT_MS);
@@ -108,7 +108,7 @@ test('an answer of a backup owner that knows a newer table gives no right', () =
   assert.equal(a.admit(0, LEASE_MS).to, 'wait');
 });
 
-test('who takes over waits for the end of its promise, unless the owner before is known to have ended', () => {
+test('a new owner waits out the previous lease, unless the previous owner is known to have exited', () => {
   for (const { gone, waits } of [
     { gone: [], waits: true },
     { gone: ['a1'], waits: false },
@@ -153,7 +153,7 @@ test('a copy that came late changes nothing', () => {
   assert.equal(b.read(0, 'ann', 1300)?.text, '2');
 });
 
-test('what a backup owner refused that knew an older table goes again as soon as it has taken the newer one', () => {
+test('a copy that a lagging backup owner rejected is resent as soon as it has the newer table', () => {
   const [[a], c] = [pair(), keeper('c')];
   c.tell(table({ epoch: 1, seat: 'ab' }), 0);
   const newer = table({ epoch: 2, seat: 'ac', since: [1, 2] });
@@ -169,7 +169,7 @@ test('what a backup owner refused that knew an older table goes again as soon as
   assert.equal(a.admit(0, 2).to, 'run');
 });
 
-test('a new backup owner lacks the slot until it has the whole, and keeps what it had until then', () => {
+test('a new backup owner lacks the slot until it has a full copy, and keeps its old data until then', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   copyAll(a, b, 1);
@@ -185,7 +185,7 @@ test('a new backup owner lacks the slot until it has the whole, and keeps what i
   assert.equal(b.read(0, 'ann', 4)?.text, '1');
 });
 
-test('who was no member for a while has nothing, even if it missed the table that said so', () => {
+test('an instance whose membership was interrupted has nothing, even if it missed that table', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   copyAll(a, b, 1);
@@ -195,7 +195,7 @@ test('who was no member for a while has nothing, even if it missed the table tha
   assert.equal(b.read(0, 'ann', PROMISE_MS + 3), undefined);
 });
 
-test('what was never acknowledged is read after a take-over only when the new backup owner has it', () => {
+test('after a takeover, an unacknowledged write is readable only once the new backup owner has it', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   const copy = copyOf(a, 'b1', 1);
@@ -209,7 +209,7 @@ test('what was never acknowledged is read after a take-over only when the new ba
   assert.deepEqual(a.takeNews().lost, [1]);
 });
 
-test('a frozen slot lets those finish who run, and nobody else in', () => {
+test('a frozen slot lets running requests finish, and admits no new ones', () => {
   const [a, b] = pair();
   const run = a.begin(0);
   assert.deepEqual(a.freeze(2, [0], 1), [0]);
@@ -226,7 +226,7 @@ test('a frozen slot lets those finish who run, and nobody else in', () => {
   assert.equal(a.access(0, 2), 'wait');
 });
 
-test('what has been sent away thaws by a table of its epoch only', () => {
+test('an exported slot thaws only with a table of its epoch', () => {
   const [a] = pair();
   a.freeze(3, [0], 1);
   a.export(3, [0], { recipient: { to: 'c1', as: 'owner' }, now: 1 });
@@ -245,7 +245,7 @@ test('what was not sent thaws when it is left out', () => {
   assert.equal(a.admit(0, 1).to, 'run');
 });
 
-test('a backup owner that imported a slot need not be sent the whole again', () => {
+test('a backup owner that imported a slot needs no full copy', () => {
   const [a] = pair();
   const c = keeper('c');
   write(a, 'ann', '1', 1);
@@ -263,7 +263,7 @@ test('a backup owner that imported a slot need not be sent the whole again', () 
   assert.deepEqual(a.takeNews().settled, [1]);
 });
 
-test('whoever loses a slot tells those who wait for their writes', () => {
+test('losing a slot resolves its waiting writes as lost', () => {
   const [a] = pair();
   write(a, 'ann', '1', 4);
   a.tell(table({ epoch: 2, seat: 'bc', since: [1, 2] }), 1);
@@ -278,7 +278,7 @@ test('writes that wait for a backup owner that is taken out are acknowledged', (
   assert.equal(a.admit(0, LEASE_MS * 2).to, 'run', 'it has nobody to ask');
 });
 
-test('a session that was not used ends, and the backup owner is told', () => {
+test('an idle session expires, and its deletion is replicated', () => {
   const [a, b] = pair();
   write(a, 'ann', '1', 1);
   write(a, 'bob', '2', 2);
@@ -295,7 +295,7 @@ test('a session that was not used ends, and the backup owner is told', () => {
   assert.equal(b.read(0, 'bob', IDLE_MS + 1000)?.text, '2', 'its use was told');
 });
 
-test('a table of an earlier life of the instance makes it own nothing', () => {
+test('a table that names an earlier run of the instance gives it no slots', () => {
   const restarted = new Keeper({ id: 'a', incarnation: 'a2', idleMs: IDLE_MS });
   restarted.tell(table({ epoch: 1, seat: 'ab' }), 0);
   assert.deepEqual(restarted.admit(0, 0), { to: 'nobody' });

@@ -14,7 +14,7 @@ function tokenFile(t: TestContext, token: string): string {
   return join(folder, 'token');
 }
 
-test('without a port the instance is alone', () => {
+test('without a port the instance is standalone', () => {
   const key = { kind: 'header', name: 'x-user' };
   assert.deepEqual(settingsFrom({}), { key, idleMs: 900_000, drainMs: 600_000 });
 });
@@ -38,7 +38,7 @@ test('everything comes from the environment', (t) => {
   });
 });
 
-test('what makes no sense is said, and a token never', (t) => {
+test('invalid settings are reported, without the token', (t) => {
   const good = {
     HOLDFAST_SESSION_PORT: '1',
     HOLDFAST_SESSION_TOKEN_FILE: tokenFile(t, 'x'.repeat(16)),

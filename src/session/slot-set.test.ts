@@ -25,7 +25,7 @@ test('it has what was added and not deleted', () => {
   );
 });
 
-test('a look goes on where the one before ended, also when what it finds is deleted', () => {
+test('an iteration continues where the last one stopped, even when it deletes what it finds', () => {
   const slots = new SlotSet();
   for (const slot of [0, 5, 70, SLOTS - 1]) slots.add(slot);
   const firstTwo = (): number[] => {

@@ -4,7 +4,7 @@ import { WAIT_MS } from './timing.ts';
 import { Tickets } from './tickets.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
-test('who waits goes on as soon as there is something', async () => {
+test('a waiter continues as soon as its attempt succeeds', async () => {
   const room = new WaitingRoom(() => 0);
   const found: string[] = [];
   const waits = room.until(1, () => found[0]);
@@ -16,7 +16,7 @@ test('who waits goes on as soon as there is something', async () => {
   assert.equal(room.size, 0);
 });
 
-test('nobody waits longer than the limit', async () => {
+test('no waiter waits longer than the limit', async () => {
   let now = 0;
   const room = new WaitingRoom(() => now);
   const waits = room.until(1, () => undefined);
@@ -25,7 +25,7 @@ test('nobody waits longer than the limit', async () => {
   assert.equal(await waits, 'late');
 });
 
-test('a slot has room for a number, another slot has its own', async () => {
+test('each slot has its own limit of waiters', async () => {
   const room = new WaitingRoom(() => 0);
   let turned = 0;
   const enter = (slot: number): Promise<void> =>
@@ -37,7 +37,7 @@ test('a slot has room for a number, another slot has its own', async () => {
   assert.equal(room.size, 501);
 });
 
-test('what an attempt throws is what is waited for', async () => {
+test('an error from an attempt rejects the wait', async () => {
   const room = new WaitingRoom(() => 0);
   const errors: Error[] = [];
   const waits = room.until(1, () => {
@@ -48,7 +48,7 @@ test('what an attempt throws is what is waited for', async () => {
   await assert.rejects(waits, /no more/);
 });
 
-test('tickets end as the news has it, or by time', async () => {
+test('tickets are settled, lost or timed out', async () => {
   let now = 0;
   const tickets = new Tickets(() => now);
   const [one, two, three] = [tickets.next(), tickets.next(), tickets.next()];

@@ -7,7 +7,7 @@ import { OperationError } from '../base/errors.ts';
 import { jsonLines } from './body.ts';
 import { copyLines, importLines, readCopy, readImport } from './wire.ts';
 
-/** Lines as they come from a socket, cut anywhere. */
+/** Returns lines as they arrive from a socket, split at arbitrary points. */
 function arriving(text: string, size = 7): AsyncIterable<unknown> {
   const bytes = Buffer.from(text);
   const pieces = Array.from({ length: Math.ceil(bytes.length / size) }, (_, n) =>
@@ -53,7 +53,7 @@ test('entries of all kinds come through a copy as they are', async () => {
   assert.deepEqual(await readCopy(arriving(copyLines(sent, 'b1'))), { to: 'b1', body: sent });
 });
 
-test('what is cut off or is something else is refused', async () => {
+test('truncated or invalid messages are rejected', async () => {
   const whole = importLines({ epoch: 3, from: 'a1', slots: [1], sessions: [] }, 'b1');
   for (const text of ['', '[]\n', 'null\n', '{"from":"a1"', whole.split('\n')[0] ?? '', `${whole}${whole}`]) {
     await assert.rejects(readImport(arriving(text)), OperationError, text);
@@ -66,7 +66,7 @@ test('what is cut off or is something else is refused', async () => {
   }
 });
 
-/** JSON has one form only for some values, -0 among them. */
+/** Normalises values that JSON does not preserve, such as -0. */
 function normal<T extends { readonly text: string }>(session: T): T {
   return { ...session, text: JSON.stringify(JSON.parse(session.text)) };
 }

@@ -1,10 +1,10 @@
-/** The values with which each chart is checked: those in its folder `ci`, and the example. */
+/** The values with which each chart is tested: those in its `ci` folder, and the example. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 
 export interface ChartValues {
   readonly chart: string;
-  /** Relative to the repository. */
+  /** The path relative to the repository. */
   readonly file: string;
   readonly values: Readonly<Record<string, unknown>>;
 }
@@ -25,7 +25,7 @@ export function ciValues(): ChartValues[] {
 
 const EXAMPLE = 'examples/community/holdfast.yaml';
 
-/** The example's file, as the spec of an App. */
+/** Returns the example's file as the spec of an App. */
 export function exampleSpec(): Record<string, unknown> {
   return valuesIn(EXAMPLE);
 }

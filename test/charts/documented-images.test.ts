@@ -1,4 +1,4 @@
-/** What docs/kubernetes.md says to build and to install is what there is. */
+/** Checks that the images and chart values in docs/kubernetes.md exist. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -9,17 +9,17 @@ import { isMap, valueAt } from '../../src/base/raw-value.ts';
 import { inSoak } from '../support/soak.ts';
 
 const ALL = ['helm3', 'helm4'] as const;
-/** Those that tests run with. */
+/** The Helm versions that the tests use. */
 export const HELMS: readonly HelmVersion[] = inSoak<readonly HelmVersion[]>(ALL, ['helm4']);
 
 export type HelmVersion = (typeof ALL)[number];
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** What a chart is rendered for when no cluster says. */
+/** The Kubernetes version for rendering without a cluster. */
 const KUBERNETES = '1.34.0';
 
-/** The longest that one run may take, ms; a first one may build the programs. */
+/** The timeout of one run, in ms. The first run may have to build the programs. */
 const HELM_TIMEOUT_MS = 120_000;
 const PREPARE_TIMEOUT_MS = 1_800_000;
 
@@ -30,7 +30,7 @@ export interface HelmResult {
 }
 
 export interface HelmRun {
-  /** Plain values, given as a file. */
+  /** The values, which are passed as a file. */
   readonly values?: unknown;
   readonly kubeconfig?: string;
 }
@@ -49,7 +49,10 @@ export function helm(version: HelmVersion, args: readonly string[], run: HelmRun
   return { code: status, stdout, stderr };
 }
 
-/** The objects that a chart becomes, hooks included. @throws with Helm's words */
+/**
+ * Returns the objects that a chart renders, including hooks.
+ * @throws with Helm's message
+ */
 export function template(version: HelmVersion, chart: string, values: unknown): KubernetesObject[] {
   const args = [
     'template',
@@ -63,7 +66,7 @@ export function template(version: HelmVersion, chart: string, values: unknown): 
   return objectsIn(stdout);
 }
 
-/** The reason why a chart refuses values; empty if it takes them. */
+/** Returns why a chart rejects the values, or an empty string if it accepts them. */
 export function refusal(version: HelmVersion, chart: string, values: unknown): string {
   const args = ['template', 'release', `charts/${chart}`, `--kube-version=${KUBERNETES}`];
   const { code, stderr } = helm(version, args, { values });
@@ -87,12 +90,12 @@ export function objectsIn(yaml: string): KubernetesObject[] {
   return [...documents].map((document) => document.toJS() as KubernetesObject).filter(isMap);
 }
 
-/** The template of the pods that an object has, or the pod itself. */
+/** Returns an object's pod template, or the pod itself. */
 export function podIn(object: KubernetesObject): unknown {
   return object.kind === 'Pod' ? object['spec'] : valueAt(object, 'spec', 'template', 'spec');
 }
 
-/** A program of the test cluster's cache, which is filled first if it has to be. */
+/** Returns the path of a program in the test cluster's cache, which is filled first if necessary. */
 export function program(name: string): string {
   const cache =
     process.env['HOLDFAST_CLUSTER_CACHE'] ??

@@ -1,6 +1,6 @@
 /**
- * The JSON Schemas by which kubeconform judges objects, made from what an API server publishes: of exactly
- * its version, its definitions of custom resources included, and strict, so that a misspelt field is an error.
+ * Builds JSON Schemas for kubeconform from an API server's OpenAPI documents. They match its version, include its CRDs,
+ * and are strict, so that a misspelt field is an error.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,10 +17,10 @@ interface Kind {
   readonly kind: string;
 }
 
-/** Where kubeconform finds the schema of a kind in a folder. */
+/** The pattern by which kubeconform finds a kind's schema in a folder. */
 export const SCHEMA_LOCATION = '{{ .ResourceKind }}{{ .KindSuffix }}.json';
 
-/** Writes a file for each kind of these groups into `folder`. @param get asks the API server for a path */
+/** Writes a schema for each kind of these groups into `folder`. `get` fetches a path from the API server. */
 export async function writeObjectSchemas(
   folder: string,
   groups: readonly string[],
@@ -41,13 +41,13 @@ function kindsOf(schema: Schema): readonly Kind[] {
   return (schema['x-kubernetes-group-version-kind'] ?? []) as readonly Kind[];
 }
 
-/** `kubeconform` takes the group's first part: `deployment-apps-v1.json`, `pod-v1.json`. */
+/** kubeconform uses the group's first label, as in `deployment-apps-v1.json` and `pod-v1.json`. */
 function fileName({ group, version, kind }: Kind): string {
   const parts = [kind, ...(group === '' ? [] : [group.split('.')[0] ?? '']), version];
   return `${parts.join('-').toLowerCase()}.json`;
 }
 
-/** Every object whose fields are named has no others. */
+/** Forbids additional properties on every object that lists its fields. */
 function strict(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(strict);
   if (typeof value !== 'object' || value === null) return value;

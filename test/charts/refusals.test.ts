@@ -1,11 +1,13 @@
-/** Wrong values are refused before anything is sent to a cluster, with words that lead to the place. */
+/**
+ * Checks that invalid values are rejected before anything reaches a cluster, with a message that locates the mistake.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HELMS, refusal } from './helm.ts';
 
 const WEB = { image: 'web:1' };
 
-/** A small file with these keys beside `name` and `services`. */
+/** Returns a minimal file with these keys in addition to `name` and `services`. */
 function withTop(keys: object): object {
   return { name: 'shop', services: { web: WEB }, ...keys };
 }
@@ -87,11 +89,11 @@ const HOLDFAST: readonly (readonly [values: object, word: RegExp])[] = [
 ];
 
 for (const version of HELMS) {
-  test(`${version}: values that are no usable holdfast.yaml are refused, with the place`, () => {
+  test(`${version}: values that are not a valid holdfast.yaml are rejected, with the key`, () => {
     for (const [values, word] of APP) assert.match(refusal(version, 'app', values), word);
   });
 
-  test(`${version}: wrong values of the controller are refused, with the place`, () => {
+  test(`${version}: invalid controller values are rejected, with the key`, () => {
     for (const [values, word] of HOLDFAST) assert.match(refusal(version, 'holdfast', values), word);
   });
 

@@ -1,4 +1,4 @@
-/** What the charts become, by both versions of Helm, without a cluster. */
+/** Checks what the charts render with both Helm versions, without a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { appFromData } from '../../src/app/parse.ts';
@@ -18,7 +18,7 @@ function only(objects: readonly KubernetesObject[], kind: string): KubernetesObj
   return object;
 }
 
-/** Resources that a role allows something with, by verb. */
+/** Returns the resources on which a role allows `verb`. */
 function allowed(role: KubernetesObject, verb: string): string[] {
   const rules = role['rules'] as { resources: string[]; verbs: string[] }[];
   return rules.filter(({ verbs }) => verbs.includes(verb)).flatMap(({ resources }) => resources);
@@ -76,7 +76,7 @@ for (const version of HELMS) {
     }
   });
 
-  test(`${version}: the controller is told its images, and which namespace is its own`, () => {
+  test(`${version}: the controller is given its images and its namespace`, () => {
     const values = {
       image: { repository: 'registry/holdfast', tag: '9', pullPolicy: 'Never' },
       databaseImage: { digest: `sha256:${'0'.repeat(64)}` },
@@ -94,7 +94,7 @@ for (const version of HELMS) {
     assert.ok('POD_NAME' in given && 'POD_NAMESPACE' in given);
   });
 
-  test(`${version}: with a namespace named, rights are given in it alone`, () => {
+  test(`${version}: with a namespace set, permissions are limited to it`, () => {
     const everywhere = template(version, 'holdfast', {});
     const roles = (objects: readonly KubernetesObject[]): KubernetesObject =>
       ofKind(objects, 'ClusterRole').filter(({ metadata }) => !metadata.name.endsWith('-apps'))[0] ??
@@ -114,7 +114,7 @@ for (const version of HELMS) {
     );
   });
 
-  test(`${version}: no right is given by a star`, () => {
+  test(`${version}: no permission uses a wildcard`, () => {
     for (const values of [{}, { namespace: 'a' }]) {
       const objects = template(version, 'holdfast', values);
       const roles = [...ofKind(objects, 'ClusterRole'), ...ofKind(objects, 'Role')];
@@ -122,14 +122,14 @@ for (const version of HELMS) {
     }
   });
 
-  test(`${version}: the definition of App is kept when the chart goes, and can be left out`, () => {
+  test(`${version}: the App CRD survives an uninstall, and can be omitted`, () => {
     const definition = only(template(version, 'holdfast', {}), 'CustomResourceDefinition');
     assert.equal(definition.metadata.annotations?.['helm.sh/resource-policy'], 'keep');
     const without = template(version, 'holdfast', { crd: { install: false } });
     assert.deepEqual(ofKind(without, 'CustomResourceDefinition'), []);
   });
 
-  test(`${version}: a Job says when the App is ready, with no more than the right to look at it`, () => {
+  test(`${version}: a Job waits for the App, with only the permission to get it`, () => {
     const objects = template(version, 'app', SMALL);
     const job = only(objects, 'Job');
     assert.match(job.metadata.annotations?.['helm.sh/hook'] ?? '', /post-install,post-upgrade/);
@@ -158,13 +158,13 @@ for (const version of HELMS) {
     );
   });
 
-  test(`${version}: an App says all that its release wants`, () => {
+  test(`${version}: an App carries the full spec of its release`, () => {
     const { metadata, spec } = only(template(version, 'app', SMALL), 'App');
     const release = metadata.annotations?.['holdfast.dev/release'] ?? '';
     assert.deepEqual(JSON.parse(release), { revision: 1, spec });
   });
 
-  test(`${version}: data goes with an App only when it is said so`, () => {
+  test(`${version}: data is deleted with an App only on request`, () => {
     const annotation = (global: object): unknown =>
       only(template(version, 'app', { ...SMALL, global }), 'App').metadata.annotations?.[
         'holdfast.dev/delete-data'

@@ -1,4 +1,4 @@
-/** Clients write to a log in both ways and others read it, while whatever serves them is killed again and again. */
+/** A drill in which clients append over HTTP and in transactions, and others read, while faults are injected. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -10,13 +10,13 @@ import { History } from './history.ts';
 import type { LedgerProcesses } from './ledger-processes.ts';
 
 export interface Drill {
-  /** The database as an application reaches it; it has the table `business`. */
+  /** Returns the application's database URL. That database has the table `business`. */
   readonly application: () => string;
-  /** What an application says to the database before its transactions. */
+  /** The statements that the application runs before its transactions. */
   readonly settings?: readonly string[];
   readonly ledgers: LedgerProcesses;
   readonly names: readonly string[];
-  /** What goes wrong, one after the other. */
+  /** The faults, which are injected in order. */
   readonly faults: readonly (() => Promise<void>)[];
   readonly seed: number;
 }
@@ -24,12 +24,14 @@ export interface Drill {
 const LOG = 'orders';
 const CLIENTS = 6;
 const APPLICATIONS = 3;
-/** What has to be written between two faults. */
+/** The number of writes required between two faults. */
 const PROGRESS = 30;
-/** A client asks one process until it answers, whose own server may take long to come back; ms. */
+/**
+ * The client's timeout in ms. It is long, because each client stays with one process, whose server may restart slowly.
+ */
 const PATIENCE = 300_000;
 
-/** @returns what was wrong, and how much was written */
+/** Returns the violations and the number of writes. */
 export async function runDrill({
   application: database,
   settings = [],
@@ -49,7 +51,7 @@ export async function runDrill({
       const submit = (): Promise<Receipt> => ledgers.client(anyName(), PATIENCE).append(LOG, entry);
       const { seq } = await history.note(entry, submit);
       if (n % 10 !== 0) continue;
-      // The same again, wherever it goes; and whoever is asked has it.
+      // Resubmitting must give the same receipt from any process, and every process must have the entry.
       await history.note(entry, submit);
       const [found] = await ledgers.client(anyName(), PATIENCE).read(LOG, seq, 1);
       if (found?.key !== entry.key) unseen.push(`entry ${seq} was not there for everybody`);
@@ -87,7 +89,7 @@ async function judge(history: History, ledger: ReturnType<LedgerProcesses['clien
   return history.violations(log, await ledger.checkpoint(LOG, log.length));
 }
 
-/** One transaction of an application: until it is known to be committed, it is tried again with the same key. */
+/** Runs an application's transaction, and retries with the same key until it is known to be committed. */
 async function transact(transaction: Transaction): Promise<void> {
   for (;;) {
     try {
@@ -102,7 +104,7 @@ async function transact(transaction: Transaction): Promise<void> {
 interface Transaction {
   readonly about: { readonly url: string; readonly settings: readonly string[] };
   readonly entry: { readonly key: string; readonly payload: string };
-  /** How long it stays open; ms. */
+  /** How long the transaction stays open, in ms. */
   readonly pause: number;
 }
 

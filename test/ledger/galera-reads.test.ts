@@ -1,4 +1,4 @@
-/** Two processes of the ledger, each with another server of a Galera cluster. */
+/** Tests two ledger processes, each on a different server of a Galera cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
@@ -8,7 +8,7 @@ import { startGalera } from '../migration/galera.ts';
 import { eventually } from '../support/haproxy.ts';
 import { LedgerProcesses } from './ledger-processes.ts';
 
-test('whoever has a receipt can read the entry at a server that is behind', async () => {
+test('an acknowledged entry is readable through a lagging server', async () => {
   await using cluster = await startGalera(2);
   await using ledgers = await LedgerProcesses.create();
   const [ahead = '', behind = ''] = cluster.urls;
@@ -18,7 +18,7 @@ test('whoever has a receipt can read the entry at a server that is behind', asyn
   await ledgers.until('behind', 'standby');
   const admin = await createConnection(connectionOptions(cluster.adminUrls[1] ?? ''));
   try {
-    // From now on it applies nothing of what the other one commits.
+    // This stops the server from applying the other's commits.
     await admin.query('FLUSH TABLES WITH READ LOCK');
     await ledgers.client('ahead').append('first', { key: 'a', payload: '' });
     let hasRead = false;

@@ -1,6 +1,6 @@
 /**
- * What clients have seen of a log, and whether that can be: each promise of docs/ledger.md is checked against the log as it is
- * in the end. Pure but for the clock.
+ * Records what clients have seen of a log, and checks each guarantee of docs/ledger.md against the final log. Pure,
+ * except for the clock.
  */
 import { parseCheckpoint } from '../../src/ledger/checkpoint.ts';
 import type { Entry, Receipt } from '../../src/ledger/entry.ts';
@@ -9,23 +9,23 @@ import { LogCheck } from '../../src/ledger/log-check.ts';
 interface Acknowledged {
   readonly key: string;
   readonly payload: string;
-  /** When it was sent for the first time, and when the answer was there; one clock for all. */
+  /** When the entry was first sent and when it was acknowledged, on one shared clock. */
   readonly from: number;
   readonly to: number;
-  /** None for an entry of a transaction: its number comes later. */
+  /** Unset for an entry from a transaction, which is numbered later. */
   readonly receipt?: Receipt;
 }
 
 export class History {
   readonly #acknowledged: Acknowledged[] = [];
-  /** What each reader has read, in its order. */
+  /** The entries that each reader has read, in order. */
   readonly #readers: Entry[][] = [];
 
   get length(): number {
     return this.#acknowledged.length;
   }
 
-  /** Notes what `submit` does, if it succeeds. */
+  /** Runs `submit`, and records the result if it succeeds. */
   async note<Result extends Receipt | void>(
     entry: { readonly key: string; readonly payload: string },
     submit: () => Promise<Result>,
@@ -43,7 +43,7 @@ export class History {
     return read;
   }
 
-  /** What is wrong with the log, a sentence for each kind. */
+  /** Returns one sentence for each kind of violation. */
   violations(log: readonly Entry[], checkpoint: string): string[] {
     const check = new LogCheck([parseCheckpoint(checkpoint)]);
     check.add(log);
@@ -71,10 +71,10 @@ export class History {
     ];
   }
 
-  /** Whoever was acknowledged before another was submitted has the lower number. */
+  /** An entry that was acknowledged before another was submitted must have the lower number. */
   #orderViolations(byKey: ReadonlyMap<string, Entry>): string[] {
     const first = new Map<string, Acknowledged>();
-    // One that is sent again counts as it was sent first, and that is how they are noted.
+    // A resubmitted entry counts by its first acknowledgement, which was recorded first.
     for (const one of this.#acknowledged) if (!first.has(one.key)) first.set(one.key, one);
     const seqOf = ({ key }: Acknowledged): number => byKey.get(key)?.seq ?? 0;
     let latest = -Infinity;

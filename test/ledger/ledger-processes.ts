@@ -1,4 +1,4 @@
-/** Processes of the ledger as a platform starts them, on one database. */
+/** Starts ledger processes on one database, as a platform would. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -30,7 +30,7 @@ export class LedgerProcesses implements AsyncDisposable {
     return new LedgerProcesses(folder);
   }
 
-  /** Starts one, or starts it again at its port. */
+  /** Starts a process, or restarts it on its previous port. */
   async start(name: string, databaseUrl: string): Promise<void> {
     const port = this.#ports.get(name) ?? (await freePort());
     this.#ports.set(name, port);
@@ -55,7 +55,7 @@ export class LedgerProcesses implements AsyncDisposable {
       output.on('data', (text: Buffer) => (this.#log += `${name}: ${text.toString()}`));
   }
 
-  /** Until it says that it is so; see SequencerState. */
+  /** Waits until the process reports one of these values of `SequencerState`. */
   async until(name: string, ...states: readonly string[]): Promise<{ readonly problem?: string }> {
     let last: { state?: string; problem?: string } = {};
     await eventually(`${name} is ${states.join(' or ')}`, async () => {
@@ -76,7 +76,7 @@ export class LedgerProcesses implements AsyncDisposable {
     return new Ledger({ url: this.url(name), timeout });
   }
 
-  /** Stops it in the middle of whatever it does, or lets it go on. */
+  /** Pauses or resumes a process. */
   freeze(name: string, isFrozen: boolean): void {
     this.#children.get(name)?.kill(isFrozen ? 'SIGSTOP' : 'SIGCONT');
   }

@@ -1,4 +1,4 @@
-/** The ledger's promises, while its processes, its connections and its server are ended at any moment. */
+/** Tests the ledger's guarantees while its processes, connections and server are killed at random moments. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createConnection } from 'mysql2/promise';

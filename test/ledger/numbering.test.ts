@@ -1,4 +1,4 @@
-/** What one batch makes of what is there when it begins, step by step. */
+/** Tests a single batch step by step. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -20,9 +20,9 @@ import { slowDisk } from '../support/slow-disk.ts';
 import { History } from './history.ts';
 
 const LOG = 'orders';
-/** As long as a test may take; ms. */
+/** A duration that outlasts any test, in ms. */
 const FOR_EVER = 600_000;
-/** Shorter than the timeout of a reader, in ms. */
+/** This is shorter than a reader's timeout, in ms. */
 const LONGEST_STALL = 5_000;
 const INSERT = `INSERT INTO ${itemTable} (log, entry_key, payload) VALUES (?, ?, ?)`;
 
@@ -56,7 +56,7 @@ describe('a batch', () => {
     await server.close();
   });
 
-  /** An application's own; whatever it has left open ends with the test. */
+  /** Opens an application's connection, which is closed after the test. */
   async function application(): Promise<Connection> {
     const connection = await createConnection(server.url());
     applications.push(connection);
@@ -132,14 +132,14 @@ describe('a batch', () => {
     return isReached;
   }
 
-  it('is read by nobody before it is on the disk', async () => {
+  it('is not readable before it is on disk', async () => {
     // InnoDB's background threads sometimes sync while they hold a latch, which stalls the statements before they get
     // to the point under test. Such an attempt proves nothing and is repeated.
     for (let attempt = 1; !(await readWhileDiskStalls(`slow-${attempt}`)); attempt++)
       assert.ok(attempt < 10, 'the readers never reached their sync');
   });
 
-  it('lets those wait that may come after more than it takes', async () => {
+  it('defers HTTP entries while more inserted rows are queued than it takes', async () => {
     for (const key of ['a', 'b', 'c']) await admin.query(INSERT, [LOG, key, '']);
     const waiting = waitingFor('waiting');
     const writer = new BatchWriter(session);
@@ -162,7 +162,7 @@ describe('a batch', () => {
       await session.change('ROLLBACK');
     }
     await writer.write(input([waitingFor('free')], { passesOverLocked: true }));
-    // It is still marked as queued, and is numbered once.
+    // The row is still flagged as queued, but must be numbered only once.
     await writer.write(input([], { passesOverLocked: true }));
     await open.query('ROLLBACK');
     await writer.write(input([]));
@@ -179,7 +179,7 @@ describe('a batch', () => {
     assert.deepEqual(await keys(), []);
   });
 
-  /** Stops the look at what is submitted at the row `pause`, for whoever holds the lock of that name. */
+  /** Makes the queue read block at the row `pause` while the lock of that name is held. */
   function pausing(locking = ''): Statements {
     const look = `SET STATEMENT innodb_lock_wait_timeout = 1 FOR
       SELECT id, log, entry_key, payload, IF(entry_key = 'pause', GET_LOCK('pause', 60), 0), NULL AS seq
@@ -195,7 +195,7 @@ describe('a batch', () => {
     };
   }
 
-  /** A is acknowledged before B is submitted, while a batch looks at what is there. */
+  /** Acknowledges A before B is submitted, while a batch is reading the queue. */
   async function race(by: Statements): Promise<string[]> {
     const [a, b] = [await application(), await application()];
     await admin.query("SELECT GET_LOCK('pause', 1)");
@@ -225,9 +225,9 @@ describe('a batch', () => {
     assert.ok(order.indexOf('B') < order.indexOf('A'), order.join());
   });
 
-  it('is told from a sequencer that reads, counts and writes without a fence', async () => {
+  it('is distinguishable from a sequencer without a fence', async () => {
     const history = new History();
-    /** Two have read the log at the same moment, before either wrote; each counts on, and writes over what is there. */
+    /** Two sequencers read the log before either writes, so each overwrites the other's entries. */
     const careless = changing((sql) =>
       sql
         .replace('FOR UPDATE WAIT 5', '')

@@ -1,4 +1,4 @@
-/** The ledger's promises on a machine that loses its power again and again, with whatever was not on its disk. */
+/** Tests the ledger's guarantees under repeated power cuts, which lose everything that was not synced. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
@@ -11,7 +11,7 @@ import { LedgerProcesses } from './ledger-processes.ts';
 const CUTS = inSoak(20, 2);
 const MEGABYTES = 400;
 const NAME = 'ledger';
-/** Other servers of the tests never sync. */
+/** Other test servers never sync. */
 const SYNCING = ['--innodb-flush-method=O_DIRECT'];
 
 const skip = (await OwnDisk.obstacle()) ?? false;
@@ -22,7 +22,7 @@ interface Machine {
   readonly ledgers: LedgerProcesses;
 }
 
-/** With database and ledger on a disk of their own. @param options of the database's server */
+/** Runs a test with the database and the ledger on their own disk. `options` are for the database server. */
 async function onMachine<Result>(
   options: readonly string[],
   work: (machine: Machine) => Promise<Result>,
@@ -44,7 +44,7 @@ async function onMachine<Result>(
   }
 }
 
-/** @returns what was wrong */
+/** Returns the violations. */
 async function drill({ disk, server, ledgers }: Machine, cuts: number): Promise<string[]> {
   const connection = await createConnection(server.url());
   await connection.query('CREATE TABLE business (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(190))');
@@ -66,7 +66,7 @@ test('nothing of a log is lost or changed with the power', { skip }, async () =>
   assert.deepEqual(await onMachine([], (machine) => drill(machine, CUTS)), []);
 });
 
-soak('a server that syncs later is found out', async (t) => {
+soak('a server that delays syncing is caught', async (t) => {
   if (skip !== false) return t.skip(skip);
   const options = ['--innodb-flush-log-at-trx-commit=0'];
   assert.match((await onMachine(options, (machine) => drill(machine, 3))).join(), /lost/);

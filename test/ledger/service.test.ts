@@ -1,4 +1,4 @@
-/** What clients see of the ledger, in any language and in TypeScript, and what it does about a log that was tampered with. */
+/** Tests the ledger's HTTP API and TypeScript client, and its response to a tampered log. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdir, readFile, rm } from 'node:fs/promises';
@@ -61,7 +61,7 @@ describe('the ledger', () => {
     const other = { ...entry, payload: '{"cents":2}' };
     assert.equal((await ask('/logs/keys/entries', other))[0], 409);
     await assert.rejects(ledger.append('keys', other), LedgerConflictError);
-    // Also when both come at once.
+    // This also holds for duplicates in the same batch.
     const twice = ['a', 'a', 'b'].map((payload) => ({ key: 'twice', payload }));
     const [, { results }] = (await ask('/logs/keys/batch', { entries: twice })) as [
       number,
@@ -77,14 +77,14 @@ describe('the ledger', () => {
     );
   });
 
-  it('takes its secret from a header, too, which nobody writes down', async () => {
+  it('also accepts its secret in a header, which proxies do not log', async () => {
     const { origin, pathname } = new URL(ledgers.url('one'));
     const status = async (token: string): Promise<number> =>
       (await fetch(`${origin}/logs`, { headers: { [TOKEN_HEADER]: token } })).status;
     assert.deepEqual([await status(decodeURIComponent(pathname.slice(1))), await status('')], [200, 401]);
   });
 
-  it('refuses with a word what it cannot take', async () => {
+  it('rejects invalid input with a reason', async () => {
     const cases: [path: string, body: unknown, status: number, word: RegExp][] = [
       ['/logs/Orders/entries', { key: 'a', payload: '' }, 400, /a log's name/],
       ['/logs/orders/entries', { payload: '' }, 400, /^key: expected a text of 1 to 190/],
@@ -115,7 +115,7 @@ describe('the ledger', () => {
     assert.deepEqual([response.status, /not UTF-8/.test(await response.text())], [400, true]);
   });
 
-  it('judges each entry of a batch by itself', async () => {
+  it('validates each entry of a batch separately', async () => {
     const entries = ['a', 'x'.repeat(70_000), undefined, 'b'].map((payload, index) => ({
       key: `${index}`,
       payload,
@@ -152,7 +152,7 @@ describe('the ledger', () => {
     assert.equal((await Promise.all(firsts)).filter(Boolean).length, 1_200);
   });
 
-  it('waits with a key that an open transaction has, and with nothing else', async () => {
+  it('makes only a key that an open transaction holds wait', async () => {
     await database.query('START TRANSACTION');
     const insert = `INSERT INTO ${itemTable} (log, entry_key, payload) VALUES ('busy', 'taken', 'a')`;
     await database.query(insert);
@@ -164,8 +164,8 @@ describe('the ledger', () => {
     await assert.rejects(database.query(insert), /Duplicate entry/);
   });
 
-  it('takes no more than it can hold, and says when to come again', async () => {
-    // Nothing is numbered as long as somebody holds the sequencer's row.
+  it('rejects entries beyond its queue limit, with Retry-After', async () => {
+    // Nothing is numbered while the sequencer's row is locked.
     await database.query('START TRANSACTION');
     await database.query(`SELECT * FROM ${sequencerTable} FOR UPDATE`);
     const entries = Array.from({ length: 1_000 }, (_, index) => ({ key: `${index}`, payload: '' }));
@@ -184,7 +184,7 @@ describe('the ledger', () => {
     assert.ok(statuses.has(200), 'what was taken is numbered');
   });
 
-  it('is followed from any entry on, by whoever is slow, too', async () => {
+  it('can be followed from any entry, even by a slow client', async () => {
     const payload = 'x'.repeat(20_000);
     const end = new AbortController();
     const slow = ledger.follow('followed', 2, end.signal);
@@ -196,7 +196,7 @@ describe('the ledger', () => {
     end.abort();
   });
 
-  it('proves what it has, to whoever has the public key', async () => {
+  it('gives proofs that verify with the public key', async () => {
     for (let n = 1; n <= 700; n += 1) void ledger.append('proved', { key: String(n), payload: `${n}` });
     await ledger.receipt('proved', '700');
     const { publicKey } = await ledger.state('proved');
@@ -208,7 +208,7 @@ describe('the ledger', () => {
     assert.equal(verifyConsistency(earlier, await ledger.consistency('proved', 300), publicKey).size, 700);
   });
 
-  it('forgets a payload, and every proof holds', async () => {
+  it('erases a payload, and every proof stays valid', async () => {
     const entry = { key: 'ann', payload: 'Ann, 12 Long Road' };
     const receipt = await ledger.append('persons', entry);
     const before = await ledger.prove('persons', 1);
@@ -238,7 +238,7 @@ describe('the ledger', () => {
     );
   });
 
-  it('passes on what another process has to number, and takes over from it', async () => {
+  it('forwards appends to the leader, and takes over from it', async () => {
     await ledgers.start('two', server.url());
     await ledgers.until('two', 'standby');
     const second = ledgers.client('two');
@@ -254,12 +254,12 @@ describe('the ledger', () => {
     await ledgers.until('one', 'leading');
   });
 
-  it('lets nobody wait at a process that finds another one at work', async () => {
+  it('leaves no client waiting at a process that finds another leader', async () => {
     const port = await freePort();
     await ledgers.start('late', server.url().replace(`:${server.port}/`, `:${port}/`));
     await ledgers.until('late', 'away');
     const answer = ask('/logs/late/entries', { key: 'a', payload: '' }, ledgers.url('late'));
-    // What it answers after that comes behind it.
+    // Anything that it handles afterwards is ordered behind it.
     await ledgers.until('late', 'away');
     const proxy = createServer((client) =>
       pipeline(client, connect(server.port, '127.0.0.1'), client, () => undefined),
@@ -339,7 +339,7 @@ describe('the ledger', () => {
     await assert.rejects(impatient.append('other', { key: 'a', payload: '' }), LedgerUnavailableError);
     await database.query(change, [-1]);
     await ledgers.until('one', 'leading');
-    // Somewhere in a longer one, and only what it says.
+    // This changes only the payload of one entry in the middle of a longer log.
     const forge = `UPDATE ${itemTable} SET payload = ? WHERE log = 'proved' AND entry_key = '5'`;
     await database.query(forge, ['6']);
     await restart();

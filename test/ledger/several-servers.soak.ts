@@ -1,4 +1,7 @@
-/** The ledger's promises on a database of several servers, while ledger, connections and servers are ended at any moment. */
+/**
+ * Tests the ledger's guarantees on several servers, while processes, connections and servers are killed at random
+ * moments.
+ */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -20,7 +23,7 @@ const NAMES = ['one', 'two'];
 
 type Fault = Drill['faults'][number];
 
-/** @param urls where each process of the ledger finds its database */
+/** @param urls the database URL of each ledger process */
 async function drill(
   urls: readonly string[],
   { round, ...about }: Pick<Drill, 'application' | 'settings'> & { readonly round: readonly Fault[] },
@@ -49,7 +52,7 @@ async function drill(
   return entries;
 }
 
-/** With Holdfast's own servers, one of which takes writes: whoever connects is led to it. */
+/** Runs the drill on managed servers, where every connection leads to the primary. */
 async function drillOwn(isGalera: boolean): Promise<number> {
   await using database = await ReplicatedDatabase.create(3, isGalera ? { isGalera } : {});
   for (const { id } of database.members) database.start(id);
@@ -96,7 +99,7 @@ test('a ledger on a Galera cluster keeps every promise while everything is kille
   t.diagnostic(`${await drillOwn(true)} entries`);
 });
 
-test('it does so on a Galera cluster of somebody else, where everybody writes to another server', async (t) => {
+test('it does so on an external Galera cluster, with each writer on a different server', async (t) => {
   await using cluster = await startGalera(3);
   const urls = cluster.urls;
   let turn = 0;

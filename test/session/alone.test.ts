@@ -1,4 +1,7 @@
-/** The store and the guard of one instance, without others and with another format, on a real server. */
+/**
+ * Tests the store and the request guard of one instance on a real server, both standalone and with another format
+ * version.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -41,7 +44,7 @@ interface Taking<Value> {
   readonly send: (method: string, path: string, body?: string) => Promise<Response>;
 }
 
-/** An instance that takes part. */
+/** Starts an instance that takes part in the protocol. */
 async function taking<Value>(
   t: TestContext,
   id: string,
@@ -64,7 +67,7 @@ async function taking<Value>(
   return { sessions, url, incarnation, send };
 }
 
-/** The next table, in which one of some instances owns everything and has no backup owner. */
+/** Returns the next table, in which one instance owns every slot without a backup owner. */
 function owning(before: TestTable, owner: string, among: readonly Taking<unknown>[]): TestTable {
   const members = among.map(({ url, incarnation }) => ({ id: incarnation, incarnation, url, http: url }));
   return nextTable(before, members, { seat: () => ({ owner, second: undefined }) });
@@ -138,7 +141,7 @@ test('a handler gets the session of its user; one that names none is run without
   );
 });
 
-test('10 MB of sessions are handed over in one go', async (t) => {
+test('10 MB of sessions are handed off at once', async (t) => {
   const [one, two] = [await taking<string>(t, 'one'), await taking<string>(t, 'two')];
   const first = owning(NO_TABLE, one.incarnation, [one, two]);
   await tell(first, [one, two]);
@@ -153,7 +156,7 @@ test('10 MB of sessions are handed over in one go', async (t) => {
   await assert.rejects(one.sessions.get('user-1'), SessionUnavailableError);
 });
 
-test('an older format is upgraded when it is handed over, a newer one is kept and answered with 503', async (t) => {
+test('an older format is upgraded on handoff, and a newer one is kept and gets 503', async (t) => {
   const upgrade = (value: unknown, from: number): string => `${String(value)} of ${from}`;
   const old = await taking<string>(t, 'old');
   const young = await taking<string>(t, 'young', { formatVersion: 2, upgrade });

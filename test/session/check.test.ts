@@ -1,4 +1,4 @@
-/** `holdfast session check` on a service that keeps all rules, and on services that break one each. */
+/** Runs `holdfast session check` on a conforming service, and on services that each break one rule. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { describe, test } from 'node:test';
@@ -20,7 +20,7 @@ function check(...args: readonly string[]): Promise<Checked> {
   });
 }
 
-/** The ids of the rules that a service is found to break. */
+/** Returns the ids of the rules that a service breaks. */
 async function brokenBy(name: string): Promise<string[]> {
   await using target = await startTarget(service(name));
   const { url, http, tokenFile } = target;
@@ -42,17 +42,17 @@ async function brokenBy(name: string): Promise<string[]> {
   return broken.map(({ id, found }) => `${id}: ${found}`);
 }
 
-// Each mostly waits for what must not come.
+// These run concurrently, because each mostly waits to see that something does not happen.
 describe('holdfast session check', { concurrency: true }, () => {
-  test('a service that keeps to the hand-over page passes its check', async () => {
+  test('a conforming service passes the check', async () => {
     assert.deepEqual(await brokenBy('notes'), []);
   });
 
-  test('a service that acknowledges a write before the copy is found out', async () => {
+  test('a service that acknowledges a write before replicating it is caught', async () => {
     assert.match((await brokenBy('early-notes')).join(), /acknowledged: the backup owner/);
   });
 
-  test('a service that goes on with what it has handed over is found out', async () => {
+  test('a service that keeps serving exported slots is caught', async () => {
     assert.match((await brokenBy('unfenced-notes')).join(), /frozen-requests: the slot is frozen/);
   });
 

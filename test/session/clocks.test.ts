@@ -1,4 +1,4 @@
-/** Instances whose clocks disagree, by two days and by 8 % in their rate. */
+/** Tests instances whose clocks differ by two days, and by 8 % in rate. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TestCluster, type ServiceProcess } from './support/cluster.ts';
@@ -12,7 +12,7 @@ async function handOver(cluster: TestCluster, from: ServiceProcess, to: ServiceP
   assert.deepEqual(await cluster.handOver(from, to, { slots, as: 'owner' }), slots);
 }
 
-test('sessions go from clock to clock, by hand-over and by crash: none is lost, none ends before its time', async () => {
+test('sessions move between skewed clocks by handoff and by crash, and none is lost or expires early', async () => {
   await using cluster = await TestCluster.start(IDS, 'skewed-notes');
   await using load = new Load(cluster, USERS, 5);
   const processes = [...cluster.processes];

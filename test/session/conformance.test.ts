@@ -1,6 +1,6 @@
 /**
- * The conformance suite on `holdfast/session`, or on another implementation: with `HOLDFAST_CONFORMANCE` naming a command
- * that starts one and writes `{"http":PORT,"session":PORT}` on its first line of standard error.
+ * Runs the conformance suite on `holdfast/session`. To test another implementation, set `HOLDFAST_CONFORMANCE` to a
+ * command that starts it and prints `{"http":PORT,"session":PORT}` as its first line on stderr.
  */
 import { checkConformance } from './conformance.ts';
 import { service, startTarget } from './support/start-target.ts';

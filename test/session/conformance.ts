@@ -1,7 +1,7 @@
 /**
- * Checks that an implementation of docs/session-handoff.md, in any language, does what it says. The suite plays the controller
- * and the other instance; the implementation runs a service whose users have a list of numbers under the header `x-user`:
- * `POST /append?n=1` adds one and answers the list in JSON, `GET /list` answers it.
+ * The conformance suite for docs/session-handoff.md, in any language. It acts as the controller and the peer. The
+ * implementation must keep a list of numbers for each `x-user`: `POST /append?n=1` adds one and returns the list as
+ * JSON, and `GET /list` returns it.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -14,14 +14,14 @@ import { ANSWER_MS, Controller, send, shownTable, state, type Target } from './s
 
 const USER = 'ann';
 const SLOT = slotOf(USER);
-/** Of the protocol; ms. */
+/** How long a backup owner promises not to take over, in ms. */
 const PROMISE = 2000;
 
 interface Stage {
   readonly target: Target;
   readonly peer: FakeInstance;
   readonly controller: Controller;
-  /** Incarnations. */
+  /** The run ids of the instances. */
   readonly self: string;
   readonly other: string;
 }
@@ -39,7 +39,7 @@ function session(value: readonly number[]): object {
   return { slot: SLOT, key: USER, formatVersion: 1, unused: 0, value };
 }
 
-/** Whether something has happened by the time that a request to the target has made its way. */
+/** Whether a promise is still pending after a round trip to the target. */
 async function isPending(target: Target, promise: Promise<unknown>): Promise<boolean> {
   let isOver = false;
   const over = (): void => void (isOver = true);
@@ -48,7 +48,7 @@ async function isPending(target: Target, promise: Promise<unknown>): Promise<boo
   return !isOver;
 }
 
-/** @param start starts the implementation anew, for each check */
+/** @param start starts a fresh instance for each check */
 export function checkConformance(name: string, start: () => Promise<Target>): void {
   const check = (what: string, run: (stage: Stage) => Promise<void>): void => {
     test(`${name}: ${what}`, async () => {

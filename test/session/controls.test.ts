@@ -1,6 +1,6 @@
 /**
- * Whether the checks of these tests would notice: the same two scenes with the service as it is, which loses nothing, and
- * with a service that breaks one rule, which is found to lose an acknowledged write.
+ * Negative controls. The same two scenarios lose nothing with the correct service, and must lose an acknowledged write
+ * with a service that breaks one rule.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ function ownerOf(cluster: TestCluster, user: string): ServiceProcess {
   return owner;
 }
 
-/** Whether the write was acknowledged. */
+/** Returns whether the write was acknowledged. */
 async function append({ member }: ServiceProcess, user: string, n: number): Promise<boolean> {
   const url = `${member.http}/append?n=${n}`;
   const answer = await fetch(url, { method: 'POST', headers: { 'x-user': user } }).catch(() => undefined);
@@ -32,14 +32,14 @@ async function untilRun(process: ServiceProcess, request: string): Promise<void>
   }
 }
 
-/** An owner is killed while its backup owner stands still. Gives the acknowledged writes that are lost. */
+/** Kills an owner while its backup owner is paused, and returns the acknowledged writes that were lost. */
 async function lostByCrash(service: string, acknowledgesEarly: boolean): Promise<number[]> {
   await using cluster = await TestCluster.start(['notes-1', 'notes-2'], service);
   const user = 'ann';
   const owner = ownerOf(cluster, user);
   const second = cluster.processes.find((process) => process !== owner);
   second?.child.kill('SIGSTOP');
-  // The first is sent to the backup owner, who does not read it; what comes after it waits for that to be answered.
+  // The first write is sent to the paused backup owner, and later ones wait for its response.
   const writes: Promise<boolean>[] = [];
   for (const n of [1, 2]) {
     const write = append(owner, user, n);
@@ -52,7 +52,7 @@ async function lostByCrash(service: string, acknowledgesEarly: boolean): Promise
   return lost(await Promise.all(writes), await listOf(cluster, user));
 }
 
-/** A write comes to the owner when its slots have been sent and no table says so yet. Gives what is lost. */
+/** Sends a write to the owner after its slots were exported but before the next table, and returns what was lost. */
 async function lostByHandOver(service: string): Promise<number[]> {
   await using cluster = await TestCluster.start(['notes-1', 'notes-2', 'notes-3'], service);
   const user = 'ann';
@@ -65,32 +65,32 @@ async function lostByHandOver(service: string): Promise<number[]> {
   const first = await append(source, user, 1);
   const slots = await cluster.send(source, target, { slots: cluster.slotsOf(source), as: 'owner' });
   const late = append(source, user, 2);
-  // Answered at once by who does not freeze; otherwise it waits for the table.
+  // A service that does not freeze responds immediately. A correct one waits for the table.
   if (service === 'unfenced-notes') await late;
   await cluster.publish(moved(target, slots, 'owner'));
   return lost([first, await late], await listOf(cluster, user));
 }
 
-/** The numbers from 1 on of the writes that were acknowledged and are not in the list. */
+/** Returns the numbers, from 1, of the acknowledged writes that are missing from the list. */
 function lost(acknowledged: readonly boolean[], list: readonly number[]): number[] {
   return acknowledged.flatMap((is, at) => (is && !list.includes(at + 1) ? [at + 1] : []));
 }
 
-test('an owner that is killed while its backup owner stands still has acknowledged nothing that is lost', async () => {
+test('an owner that is killed while its backup owner is paused loses no acknowledged write', async () => {
   assert.deepEqual(await lostByCrash('notes', false), []);
 });
 
 test('an owner that acknowledges before the copy is caught', async () => {
-  // When the machine is so busy that the first copy is given up and sent again, the second write gets away with it.
+  // On a very busy machine the first copy can time out, and its retry then carries the second write to safety.
   for (let attempt = 0; attempt < 5; attempt += 1)
     if ((await lostByCrash('early-notes', true)).length > 0) return;
   assert.fail('nothing was lost');
 });
 
-test('a write that comes while its slot is handed over is kept', async () => {
+test('a write that arrives during a handoff is kept', async () => {
   assert.deepEqual(await lostByHandOver('notes'), []);
 });
 
-test('an owner that does not freeze what it hands over is caught', async () => {
+test('an owner that does not freeze slots during a handoff is caught', async () => {
   assert.deepEqual(await lostByHandOver('unfenced-notes'), [2]);
 });

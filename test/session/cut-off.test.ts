@@ -1,6 +1,6 @@
 /**
- * A hand-over under load that is cut off at each of its steps: somebody dies or stands still in between, and the controller
- * does what docs/session-handoff.md asks of it. Afterwards each slot has one owner, and every acknowledged write is there.
+ * Interrupts a handoff under load at each step, by killing or pausing an instance, while the controller follows
+ * docs/session-handoff.md. Afterwards each slot must have one owner and every acknowledged write.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,13 +16,13 @@ interface Stage {
   readonly cluster: TestCluster;
   readonly source: ServiceProcess;
   readonly target: ServiceProcess;
-  /** The backup owner of what moves. */
+  /** The backup owner of the slots that move. */
   readonly second: ServiceProcess;
-  /** Puts the table of the hand-over in force, told to all but these. */
+  /** Publishes the handoff's table to all instances except these. */
   readonly flip: (...not: readonly ServiceProcess[]) => Promise<void>;
 }
 
-/** What happens when the source has frozen and sent its slots, and nothing has been published. */
+/** The faults that strike after the source has exported its slots, and before the table is published. */
 const CUTS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
   'the source dies before the table is published': ({ cluster, source }) => cluster.crash(source),
   'the target dies before the table is published': ({ cluster, target }) => cluster.crash(target),
@@ -70,7 +70,7 @@ function all<T>(found: T | undefined): T {
   return found;
 }
 
-/** Before the table, and while it is told; the others are in the simulation too. */
+/** The short run covers faults before and during publication. The simulation also covers the others. */
 const SHORT = [
   'the source dies before the table is published',
   'the controller dies when only the target has been told the table',

@@ -1,4 +1,4 @@
-/** Requests that an instance has forwarded to an owner whose machine dies without a word, or that only stands still. */
+/** Tests forwarded requests whose owner's host dies silently, or whose owner is only paused. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Agent, createServer, request as httpRequest, type IncomingMessage } from 'node:http';
@@ -22,7 +22,7 @@ async function farInstance(name: string, number: number): Promise<FarInstance> {
   return instance.start();
 }
 
-/** A server that forwards everything. @returns its port */
+/** Starts a server that forwards every request, and returns its port. */
 async function forwarding(to: FarInstance): Promise<number> {
   const agent = new Agent({ keepAlive: true });
   const peers = new QuietPeers();
@@ -44,7 +44,7 @@ async function forwarding(to: FarInstance): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-test('what was forwarded to a machine that died ends soon, what is at one that stands still goes on', async () => {
+test('a request forwarded to a dead host fails soon, and one at a paused instance continues', async () => {
   const [dead, frozen] = [await farInstance('login-a', 40), await farInstance('login-b', 41)];
   const [toDead, toFrozen] = [await forwarding(dead), await forwarding(frozen)];
   for (const [port, { name }] of [
@@ -79,9 +79,9 @@ async function comesBack(socket: Socket): Promise<void> {
   assert.equal(String((await back)[0]), 'hello');
 }
 
-test('a WebSocket and an upload to a machine that died end soon, a WebSocket at one that stands still goes on', async () => {
+test('a WebSocket and an upload to a dead host fail soon, and a WebSocket at a paused instance continues', async () => {
   const [dead, frozen] = [await farInstance('login-a', 42), await farInstance('login-b', 43)];
-  // Each by a server of its own: nothing else tells about the machine.
+  // Each case has its own server, so that no other connection reveals the host's state.
   const lost = await webSocket(await forwarding(dead));
   const kept = await webSocket(await forwarding(frozen));
   const upload = httpRequest({ port: await forwarding(dead), method: 'POST', path: '/login/hold' });
@@ -90,7 +90,7 @@ test('a WebSocket and an upload to a machine that died end soon, a WebSocket at 
   await comesBack(kept);
   frozen.signal('SIGSTOP');
   await dead.die();
-  // Bytes that wait for the other side: keep-alive of the kernel asks nothing then, and it sends them again for minutes.
+  // With unacknowledged data the kernel sends no keep-alive probes, and retransmits for minutes.
   lost.write('hello?');
   const sending = setInterval(() => upload.write('another part'), 20);
   resources.defer(() => clearInterval(sending));

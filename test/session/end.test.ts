@@ -1,4 +1,4 @@
-/** The end of an instance whose service closes its own server and nothing else. */
+/** Tests the shutdown of a service that closes only its own server. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** Answers that may not go out any more, from handlers of several kinds, on a real server. */
+/** Tests responses that may no longer be sent, from several kinds of handler on a real server. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, ServerResponse, type IncomingMessage } from 'node:http';
@@ -53,7 +53,7 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   },
 };
 
-/** A right that has lapsed, and what becomes of it when a later turn of the event loop comes. */
+/** Simulates an expired lease that is renewed, or lost, in a later turn of the event loop. */
 function lapsed(becomes: 'yes' | 'no'): [() => MayAnswer, () => Promise<'yes' | 'no'>] {
   let may: MayAnswer = 'wait';
   return [
@@ -67,7 +67,7 @@ function lapsed(becomes: 'yes' | 'no'): [() => MayAnswer, () => Promise<'yes' | 
 }
 
 for (const [name, handler] of Object.entries(HANDLERS)) {
-  test(`a handler that ${name} answers as ever while it may, or may again, and 503 when it may not`, async () => {
+  test(`a handler that ${name} responds normally with a valid or renewed lease, and with 503 without one`, async () => {
     const answer = { status: 200, body: 'old', type: 'null 0' };
     assert.deepEqual(await answerOf(handler, () => 'yes'), answer);
     assert.deepEqual(await answerOf(handler, ...lapsed('yes')), answer);
@@ -78,7 +78,7 @@ for (const [name, handler] of Object.entries(HANDLERS)) {
   });
 }
 
-test('an answer that is piped goes on when its right comes again in between', async () => {
+test('a piped response continues when its lease is renewed', async () => {
   const parts = Array.from({ length: 20 }, (_, n) => `${n};`.repeat(10_000));
   let asked = 0;
   let waits = 0;
@@ -96,7 +96,7 @@ test('an answer that is piped goes on when its right comes again in between', as
   assert.ok(waits > 2, `${waits} waits`);
 });
 
-test('an answer that waits has begun for whoever looks', async () => {
+test('a held response looks started to the framework', async () => {
   let hadBegun: unknown;
   const handler: Handler = (response) => {
     response.writeHead(204).end();
@@ -106,7 +106,7 @@ test('an answer that waits has begun for whoever looks', async () => {
   assert.equal(hadBegun, true);
 });
 
-test('an answer that is begun twice while it waits is the first one, or cut off where that had no end', async () => {
+test('a held response that is started twice is the first one, or is cut off if that never ended', async () => {
   const complete: Handler = (response) => {
     response.end('one');
     response.writeHead(500).end('two');
@@ -119,7 +119,7 @@ test('an answer that is begun twice while it waits is the first one, or cut off 
   await assert.rejects(answerOf(incomplete, ...lapsed('yes')));
 });
 
-test('an answer that has begun and may not go on is cut off', async () => {
+test('a started response that loses its lease is cut off', async () => {
   let asked = 0;
   const handler: Handler = (response) => {
     response.writeHead(200, { 'content-length': 6 });

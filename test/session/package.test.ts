@@ -1,4 +1,4 @@
-/** The package, as `npm pack` puts it together, in a service of somebody else: `holdfast/session` is there, with its types. */
+/** Checks that the output of `npm pack` gives another project `holdfast/session` with its types. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
@@ -32,7 +32,7 @@ for (const _ of [1, 2]) {
 process.exit();
 `;
 
-/** A folder of a service that has the package installed. */
+/** Creates a project that has the package installed. */
 async function service(t: TestContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-package-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
@@ -47,7 +47,7 @@ async function service(t: TestContext): Promise<string> {
   return folder;
 }
 
-test('a service of somebody else counts its calls with holdfast/session, has holdfast/ledger, and its types are checked', async (t) => {
+test('another project can use holdfast/session and holdfast/ledger, with their types', async (t) => {
   const cwd = await service(t);
   await writeFile(join(cwd, 'main.js'), SERVICE);
   const { stdout } = await run(process.execPath, ['main.js'], { cwd, timeout: RUN_MS });

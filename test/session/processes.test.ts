@@ -1,4 +1,4 @@
-/** Three processes of a service with sessions, under load, moved, killed and frozen. */
+/** Tests three processes under load while their sessions are moved, and while they are killed and frozen. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -11,7 +11,7 @@ import { soak } from '../support/soak.ts';
 
 const IDS = ['notes-1', 'notes-2', 'notes-3'];
 const USERS = 24;
-/** A slot that is handed over at a time: a third of what an instance owns. */
+/** The number of slots per handoff, which is a third of an instance's share. */
 const STEP = 7500;
 
 function all<T>(found: T | undefined): T {
@@ -72,7 +72,7 @@ soak('an instance is killed under load, and then another: no acknowledged write 
   assert.deepEqual(runTwice(processes.map(({ ran }) => ran)), []);
 });
 
-test('an owner that was frozen while another took over answers nobody from memory', async () => {
+test('an owner that was frozen during a takeover serves nothing from stale memory', async () => {
   await using cluster = await TestCluster.start(IDS);
   const user = 'ann';
   const old = all(cluster.ownerOf(user));
@@ -105,14 +105,14 @@ test('an owner that was frozen while another took over answers nobody from memor
   assert.deepEqual(await listOf(cluster, user), [1, 2]);
 });
 
-test('an answer whose right has lapsed, as the backup owner stood still, waits until it has come again', async () => {
+test('a response whose lease expired while the backup owner was paused waits for its renewal', async () => {
   await using cluster = await TestCluster.start(IDS.slice(0, 2));
   const owner = all(cluster.ownerOf('cleo'));
   const second = all(cluster.processes.find((process) => process !== owner));
   const headers = { 'x-user': 'cleo' };
   const appended = await fetch(`${owner.member.http}/append?n=1`, { method: 'POST', headers });
   assert.equal(appended.status, 200);
-  // Longer than the right, which was given before the backup owner stood still.
+  // This outlasts the lease that was granted before the backup owner was paused.
   const slept = fetch(`${owner.member.http}/slow?ms=${LEASE_MS + 300}`, { headers });
   while (!owner.ran.some((line) => line.startsWith('/slow'))) await new Promise(setImmediate);
   second.child.kill('SIGSTOP');
@@ -123,7 +123,7 @@ test('an answer whose right has lapsed, as the backup owner stood still, waits u
   assert.deepEqual(await answer.json(), [1]);
 });
 
-test('a write whose acknowledgement came while its owner stood still has not waited too long', async () => {
+test('a write that was acknowledged while its owner was paused does not time out', async () => {
   await using cluster = await TestCluster.start(IDS.slice(0, 2));
   const owner = all(cluster.ownerOf('cleo'));
   const second = all(cluster.processes.find((process) => process !== owner));
@@ -142,7 +142,7 @@ test('a write whose acknowledgement came while its owner stood still has not wai
   assert.deepEqual(await listOf(cluster, 'cleo'), [1, 2]);
 });
 
-test('a WebSocket is closed with 1012, and a stream of events ended, when its slot is handed over', async () => {
+test('a handoff closes a WebSocket with 1012, and ends an event stream', async () => {
   await using cluster = await TestCluster.start(IDS.slice(0, 2));
   const owner = all(cluster.ownerOf('bob'));
   const other = all(cluster.processes.find((process) => process !== owner));
@@ -155,7 +155,7 @@ test('a WebSocket is closed with 1012, and a stream of events ended, when its sl
   assert.equal(await ended, 'data: hello\n\n');
 });
 
-/** Opens a WebSocket by hand, since the user is in a header; gives the code of the first close frame. */
+/** Opens a WebSocket by hand, because the user key is a header, and returns the code of the first close frame. */
 function closeCode(
   { member }: ServiceProcess,
   user: string,

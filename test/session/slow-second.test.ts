@@ -1,4 +1,4 @@
-/** A backup owner that gets little processor time: slow, and there. */
+/** Tests a backup owner that is starved of CPU, and so is slow but alive. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -6,10 +6,10 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { PeerClient } from '../../src/session/peer-client.ts';
 
-/** More than a heartbeat takes to become due three times over, and longer than the right lasts. */
+/** This is longer than three heartbeat intervals, and longer than the lease. */
 const ANSWER_MS = 2_000;
 
-test('an answer that takes 2 s is waited for: all others would take as long', async () => {
+test('a backup owner that takes 2 s to respond is waited for', async () => {
   let copies = 0;
   const server = createServer((request, response) => {
     copies += 1;

@@ -5,7 +5,7 @@ import { readTransfer } from './transfer-request.ts';
 const ALICE = 'alice@example.org';
 const BOB = 'bob@example.org';
 
-test('a whole request is read, with the address normalised', () => {
+test('a complete request is parsed, with the address normalised', () => {
   assert.deepEqual(readTransfer({ to: ' Bob@example.org', cents: 250, memo: 'bread' }, ALICE, 'k-1'), {
     to: BOB,
     cents: 250,

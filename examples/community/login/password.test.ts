@@ -13,7 +13,7 @@ test('two hashes of one password differ', async () => {
   assert.notEqual(await hashPassword('holdfast'), await hashPassword('holdfast'));
 });
 
-test('nothing is the password of an unknown member', async () => {
+test('no password matches for an unknown member', async () => {
   assert.equal(await checkPassword('', undefined), false);
   assert.equal(await checkPassword('holdfast', undefined), false);
 });

@@ -12,7 +12,7 @@ import { WorkQueue } from './work-queue.ts';
 const KEY = '0123456789abcdef0123456789abcdef';
 const ALICE = 'alice@example.org';
 
-/** One instance with Alice's session `s`, and a pool that is never asked to connect. */
+/** Creates an instance with Alice's session `s`, and a pool that never connects. */
 async function instance(
   t: TestContext,
 ): Promise<{ app: Hono; ask: (method: string, user: string, token?: string) => Promise<Response> }> {
@@ -32,7 +32,7 @@ function tokenOf(email: string): string {
   return signToken({ email, session: 's', expires: Date.now() + 60_000 }, KEY);
 }
 
-test('each look at the session counts one call and renews the token', async (t) => {
+test('each read of the session counts one call and renews the token', async (t) => {
   const { ask } = await instance(t);
   for (const calls of [1, 2, 3]) {
     const answer = (await (await ask('GET', ALICE)).json()) as Record<string, unknown>;

@@ -19,7 +19,7 @@ test('a mistake in a statement is not unavailability, a server that is shutting 
   assert.equal(isUnavailable('a text'), false);
 });
 
-/** Connections that take every statement; what has become of each is noted. */
+/** Returns a pool whose connections accept every statement, and records how each one ends. */
 function takingPool(ends: string[]): Pool {
   const connection = {
     query: () => Promise.resolve([[]]),
@@ -29,7 +29,7 @@ function takingPool(ends: string[]): Pool {
   return { getConnection: () => Promise.resolve(connection) } as unknown as Pool;
 }
 
-test('a transaction that ended in a deadlock is done anew on another connection, and not for ever', async () => {
+test('a deadlocked transaction is retried on another connection, a limited number of times', async () => {
   const deadlock = Object.assign(new Error('deadlock'), { code: 'ER_LOCK_DEADLOCK' });
   const ends: string[] = [];
   const outcomes = [Promise.reject(deadlock), Promise.resolve('done')];

@@ -8,14 +8,14 @@ import { jsonBody, newLifecycle, serviceApp } from './service.ts';
 
 const READY = (): Promise<void> => Promise.resolve();
 
-test('every answer names the instance, also an error', async () => {
+test('every response names the instance, even an error', async () => {
   const app = serviceApp('login-1', newLifecycle(), READY);
   for (const path of ['/live', '/ready', '/nowhere']) {
     assert.equal((await app.request(path)).headers.get('x-instance'), 'login-1', path);
   }
 });
 
-test('an instance that cannot take users says why, and lives', async () => {
+test('an unready instance says why, and stays live', async () => {
   const app = serviceApp('login-1', newLifecycle(), () => Promise.reject(new Error('no database')));
   const ready = await app.request('/ready');
   assert.equal(ready.status, 503);
@@ -23,7 +23,7 @@ test('an instance that cannot take users says why, and lives', async () => {
   assert.equal((await app.request('/live')).status, 200);
 });
 
-test('an ending instance is not ready, goes on serving, and asks for the connection to be closed', async () => {
+test('a stopping instance is unready, keeps serving, and asks for the connection to be closed', async () => {
   const lifecycle = newLifecycle();
   const app = serviceApp('login-1', lifecycle, READY);
   app.get('/work', (c) => c.text('done'));
@@ -35,7 +35,7 @@ test('an ending instance is not ready, goes on serving, and asks for the connect
   assert.equal(answer.headers.get('connection'), 'close');
 });
 
-test('only requests of users put the end off, health checks do not', async () => {
+test('user requests delay the shutdown, and health checks do not', async () => {
   const lifecycle = newLifecycle();
   const app = serviceApp('login-1', lifecycle, READY);
   await app.request('/ready');

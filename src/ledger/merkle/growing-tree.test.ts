@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { edgeNode, EMPTY_TREE, grow, treeRoot } from './growing-tree.ts';
 import { leafHash } from './tree-hash.ts';
 
-test('each subtree at the edge is found by its place, and no other one', () => {
+test('each frontier subtree is found by its position, and no other is', () => {
   for (let size = 0; size <= 40; size += 1) {
     const leaves = Array.from({ length: size }, (_, index) => leafHash(String(index)));
     const { tree } = grow(EMPTY_TREE, leaves);

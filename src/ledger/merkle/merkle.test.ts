@@ -7,7 +7,7 @@ import { decodeTree, EMPTY_TREE, encodeFrontier, grow, treeRoot, type GrowingTre
 import { ProofMaker } from './proofs.ts';
 import { leafHash, nodeHash } from './tree-hash.ts';
 
-/** Of the authors of RFC 6962: github.com/google/certificate-transparency, the tests of its Merkle tree. */
+/** Test vectors from the authors of RFC 6962: the Merkle tree tests of github.com/google/certificate-transparency. */
 const LEAVES = [
   '',
   '00',
@@ -39,7 +39,7 @@ test("roots are those of the RFC's authors, however a tree grows", () => {
   }
 });
 
-/** Theirs, too: the number of an entry from 1, or the size of an earlier log; the size; the path. */
+/** More of their vectors: the entry's number (from 1) or the earlier size, then the size and the path. */
 const INCLUSIONS: [entry: number, size: number, path: string[]][] = [
   [1, 1, []],
   [1, 8, ['96a296d2', '5f083f0a', '6b47aaf2']],
@@ -65,7 +65,7 @@ test("proofs are those of the RFC's authors", async () => {
     assert.deepEqual(begins(await ofAuthors.consistency(earlier, size)), path, `${earlier} before ${size}`);
 });
 
-/** The definition of the RFC's section 2.1, word for word. */
+/** The definition from section 2.1 of the RFC, transcribed literally. */
 function rootOf(leaves: readonly Buffer[]): Buffer {
   const [only = Buffer.alloc(0)] = leaves;
   if (leaves.length === 1) return only;
@@ -80,7 +80,7 @@ const proofs = new ProofMaker(async (level, position) =>
 );
 const rootAt = (size: number): Buffer => treeRoot(grow(EMPTY_TREE, MANY.slice(0, size)).tree);
 
-test('every entry of every log is proved, and no other one', async () => {
+test('every entry of every log has a proof, and no other entry does', async () => {
   for (let size = 1; size <= MANY.length; size += 1) {
     const root = rootAt(size);
     assert.deepEqual(await proofs.root(size), root);
@@ -107,7 +107,7 @@ test('every log begins with each earlier one, and with no other', async () => {
 
 const { RFC9162_SHA256: theirs } = CoMETRE;
 
-test('somebody else’s implementation comes to the same roots, and takes the same proofs', async () => {
+test('another implementation computes the same roots, and accepts the same proofs', async () => {
   for (const size of [1, 2, 3, 7, 8, 25, MANY.length]) {
     const root = Buffer.from(await theirs.root(MANY.slice(0, size)));
     assert.deepEqual(root, rootAt(size));
@@ -119,7 +119,7 @@ test('somebody else’s implementation comes to the same roots, and takes the sa
     }
     for (let earlier = 1; earlier < size; earlier += 1) {
       const path = await proofs.consistency(earlier, size);
-      // Step 2 of the check in RFC 9162, section 2.1.4.2, it leaves to its caller.
+      // The library leaves step 2 of RFC 9162, section 2.1.4.2, to its caller.
       const consistency_path = Number.isInteger(Math.log2(earlier)) ? [rootAt(earlier), ...path] : [...path];
       const proof = { log_id: '', tree_size_1: earlier, tree_size_2: size, consistency_path };
       assert.ok(await theirs.verify_consistency_proof(rootAt(earlier), root, proof), `${earlier} in ${size}`);
@@ -129,7 +129,7 @@ test('somebody else’s implementation comes to the same roots, and takes the sa
   }
 });
 
-test('what is stored are the subtrees of every eighth level', () => {
+test('the subtrees of every eighth level are stored', () => {
   const leaves = Array.from({ length: 600 }, (_, index) => leafHash(String(index)));
   const grown = grow(grow(EMPTY_TREE, leaves.slice(0, 250)).tree, leaves.slice(250));
   assert.deepEqual(

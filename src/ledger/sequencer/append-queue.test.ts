@@ -7,7 +7,7 @@ function submissions(count: number, payload = ''): Submission[] {
   return Array.from({ length: count }, (_, index) => ({ log: 'orders', key: String(index), payload }));
 }
 
-test('a full queue takes nothing of what does not fit as a whole', () => {
+test('a full queue rejects a whole request, never a part', () => {
   const queue = new AppendQueue();
   queue.add(submissions(MOST_QUEUED - 1));
   assert.throws(() => queue.add(submissions(2)), QueueFull);

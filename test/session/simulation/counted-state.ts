@@ -1,10 +1,13 @@
-/** What an instance says of itself, counted slot by slot: its own count goes on from one change to the next. */
+/** Recounts an instance's state slot by slot, to check its incremental counters. */
 import assert from 'node:assert/strict';
 import type { Hold } from '../../../src/session/hold.ts';
 import type { Keeper } from '../../../src/session/keeper.ts';
 import type { KeeperState } from '../../../src/session/tally.ts';
 
-/** The state of a keeper. @throws AssertionError when it is not what there is */
+/**
+ * Returns a keeper's state.
+ * @throws AssertionError if it differs from the recount
+ */
 export function countedState(keeper: Keeper, slots: number): KeeperState {
   const state = keeper.state();
   const holds = Array.from({ length: slots }, (_, slot) => keeper.held(slot) ?? []).flat();

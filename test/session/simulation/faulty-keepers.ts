@@ -1,11 +1,11 @@
-/** Keepers that break one rule each. The checks of a history must find each of them out. */
+/** Keepers that each break one rule. The history checker must catch every one. */
 import type { Copy, CopyAnswer, Import } from '../../../src/session/carried.ts';
 import type { Admission, MayAnswer, News, Run, SessionWrite } from '../../../src/session/admission.ts';
 import { Keeper, type KeeperOptions } from '../../../src/session/keeper.ts';
 import type { KeeperState } from '../../../src/session/tally.ts';
 import { seatOf, type ToldTable } from '../../../src/protocol/told-table.ts';
 
-/** As backup owner takes copies whatever their term and order. */
+/** Accepts copies regardless of their term and order. */
 class TakesOlderTerms extends Keeper {
   #sequence = 0;
 
@@ -21,7 +21,7 @@ class TakesOlderTerms extends Keeper {
   }
 }
 
-/** Acknowledges what the backup owner does not have yet. */
+/** Acknowledges writes that the backup owner does not have yet. */
 class AcknowledgesEarly extends Keeper {
   #early: number[] = [];
 
@@ -39,7 +39,7 @@ class AcknowledgesEarly extends Keeper {
   }
 }
 
-/** Sends its sessions away and goes on with them. */
+/** Keeps serving slots that it has exported. */
 class DoesNotFreeze extends Keeper {
   override admit(slot: number, now: number): Admission {
     const admission = super.admit(slot, now);
@@ -56,7 +56,7 @@ class DoesNotFreeze extends Keeper {
   }
 }
 
-/** Believes in its table for ever. */
+/** Keeps serving without a lease. */
 class AnswersWithoutRight extends Keeper {
   override admit(slot: number, now: number): Admission {
     const admission = super.admit(slot, now);
@@ -75,7 +75,7 @@ class AnswersWithoutRight extends Keeper {
   }
 }
 
-/** Takes a hand-over that lasts for failed. */
+/** Treats a slow handoff as failed, and thaws its slots. */
 class ThawsByItself extends Keeper {
   readonly #frozenAt = new Map<number, number>();
 
@@ -99,14 +99,14 @@ class ThawsByItself extends Keeper {
   }
 }
 
-/** Takes over at once, whatever it has promised. */
+/** Takes over immediately, without waiting for the owner's lease. */
 class BreaksPromises extends Keeper {
   override tell(table: ToldTable, now: number): boolean {
     return super.tell({ ...table, gone: new Set(table.members.map(({ incarnation }) => incarnation)) }, now);
   }
 }
 
-/** Answers copies as if it knew no newer table than the owner. */
+/** Hides from owners that it has a newer table. */
 class HidesNewerTables extends Keeper {
   override takeCopy(copy: Copy, now: number): CopyAnswer | undefined {
     const answer = super.takeCopy(copy, now);
@@ -114,14 +114,14 @@ class HidesNewerTables extends Keeper {
   }
 }
 
-/** Says that it keeps what is handed over to it, and does not. */
+/** Confirms imports without storing them. */
 class ImportsNothing extends Keeper {
   override import(sessions: Import, now: number): boolean {
     return super.import({ ...sessions, sessions: [] }, now);
   }
 }
 
-/** Forgets to count what is handed over to it. */
+/** Fails to count imported sessions. */
 class Miscounts extends Keeper {
   #imported = 0;
 

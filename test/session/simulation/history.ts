@@ -1,6 +1,6 @@
 /**
- * What happened in a run, seen from outside, and what must hold of it. Sessions are lists to which each request appends
- * its own number: a lost write, one that ran twice, and a stale read all show in what is read later.
+ * Records a run from the outside, and checks its invariants. Each request appends its own number to a session's list,
+ * so a lost write, a duplicate and a stale read all show in later reads.
  */
 import assert from 'node:assert/strict';
 
@@ -18,23 +18,23 @@ export class History {
   readonly #readAtEnd = new Set<string>();
   answers = 0;
   refusals = 0;
-  /** What is already known to be wrong. */
+  /** The violations found so far. */
   readonly #violations: string[] = [];
 
-  /** A request begins to run under a term. */
+  /** Records that a request started under a term. */
   runs(request: number, slot: number, term: number): void {
     if (this.#ran.has(request)) this.#violations.push(`request ${request} was run twice`);
     this.#ran.add(request);
     this.#begun.set(slot, Math.max(term, this.#begun.get(slot) ?? 0));
   }
 
-  /** An instance lets an answer out under a term. */
+  /** Records that an instance sent a response under a term. */
   answersUnder(slot: number, term: number): void {
     const begun = this.#begun.get(slot) ?? 0;
     if (term < begun) this.#violations.push(`slot ${slot}: an answer under ${term} after ${begun} had begun`);
   }
 
-  /** A client got an answer; for an append the list includes it. */
+  /** Records a client's response. The list of an append includes its own number. */
   observe(observation: Observation): void {
     this.answers += 1;
     this.#observations.push(observation);
@@ -44,7 +44,7 @@ export class History {
     this.refusals += 1;
   }
 
-  /** A key could be read when all was well again. */
+  /** Records that a key was readable after recovery. */
   readAtEnd(key: string): void {
     this.#readAtEnd.add(key);
   }

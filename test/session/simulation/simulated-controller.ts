@@ -1,6 +1,6 @@
 /**
- * A controller, as docs/session-handoff.md wants it: it repairs what an instance's end or silence has left, moves slots about
- * at random, and tells the table. Two of them work at once; the store's compare-and-swap is all that is between them.
+ * A controller that follows docs/session-handoff.md. It repairs the table after an instance exits or goes unresponsive,
+ * and moves slots at random. Two run at once, coordinated only by the store's compare-and-swap.
  */
 import type { Import } from '../../../src/session/carried.ts';
 import type { Recipient } from '../../../src/session/hand-overs.ts';
@@ -13,17 +13,17 @@ import { Process, type World } from './world.ts';
 const STEP_MS = 300;
 const CALL_MS = 1500;
 const HAND_OVER_MS = { owner: 11_000, second: 2500 };
-/** A slot that stays frozen for longer was forgotten by whoever froze it. */
+/** A slot that is frozen for longer was abandoned by its controller. */
 const FORGOTTEN_MS = 3000;
 
 export interface Cluster {
   readonly world: World;
   readonly store: TableStore;
-  /** All that were ever started, and when they ended. */
+  /** Every instance that was ever started, including those that have exited. */
   readonly instances: readonly SimulatedInstance[];
-  /** Whether it is known by now that an instance has ended. */
+  /** Whether an instance's exit has been detected by now. */
   isKnownEnded(incarnation: string): boolean;
-  /** A member is to be taken away because it has ended or is silent; the table is published or not at `end`. */
+  /** Called when a lost member is about to be removed. `end` is called once the table was published or given up. */
   onRepair(): { end(): void };
   routers(): readonly { readonly process: Process; table: StoredTable }[];
 }
@@ -33,10 +33,10 @@ export class SimulatedController {
   readonly #cluster: Cluster;
   readonly #heard = new Map<string, number>();
   readonly #frozenSince = new Map<string, number>();
-  /** Moves slots that need not move. */
+  /** Whether it also moves slots without need. */
   isRestless = true;
   #isBusy = false;
-  /** Silence after which an instance is taken for lost. */
+  /** How long an instance may be unresponsive before it counts as lost. */
   readonly #suspectMs: number;
 
   constructor(cluster: Cluster, name: string) {
@@ -46,7 +46,7 @@ export class SimulatedController {
     this.#step();
   }
 
-  /** Those that this controller has not heard of for a while, or knows to have ended. */
+  /** Whether an instance is unresponsive, or known to have exited. */
   isLost(incarnation: string): boolean {
     const heard = this.#heard.get(incarnation);
     return (
@@ -92,7 +92,7 @@ export class SimulatedController {
     return !isWhole;
   }
 
-  /** By the rules of the specification: who is merely silent may be alive, and who is lost may be all that there is. */
+  /** Follows the specification's rules: an unresponsive instance may be alive, and may have the only copy. */
   #repair(read: StoredTable, slot: number, done: () => void): void {
     const row = read.rows[slot];
     if (row === undefined) return done();
@@ -116,7 +116,7 @@ export class SimulatedController {
     this.#assign(read, slot, { assignment: { owner: next, second: this.#other([next]) }, done });
   }
 
-  /** Through the owner, which has to be alive for it. */
+  /** Replaces a backup owner through the owner, which must be alive. */
   #renewSecond(
     read: StoredTable,
     { owner, second }: { owner: string; second: string | undefined },
@@ -187,7 +187,7 @@ export class SimulatedController {
       { from: this.process, to: instance.process, timeoutMs: HAND_OVER_MS[plan.as] },
       (reply) => instance.handOver({ epoch, slots: plan.slots, recipient: plan }, reply),
       (answer) => {
-        // Sometimes a controller ends here, and another one has to see what was left frozen.
+        // Sometimes the controller stops here, and the other must find the frozen slots.
         if (world.random.chance(0.1)) return done();
         const slots = answer?.slots ?? [];
         const after = this.#safeAfter(plan);
@@ -196,7 +196,7 @@ export class SimulatedController {
     );
   }
 
-  /** When the backup owner is lost meanwhile, the old owner stays a member. */
+  /** If the backup owner was lost in the meantime, the old owner stays a member. */
   #safeAfter({ as, owner, to, after }: HandOverPlan): Assignment {
     const isSecondLost = after.second === undefined || this.isLost(after.second);
     return as === 'owner' && isSecondLost ? { owner: to, second: owner } : after;

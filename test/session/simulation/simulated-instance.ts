@@ -1,4 +1,4 @@
-/** An instance: the real decisions, and around them what a server does, in simulated time. */
+/** A simulated instance: the real keeper, with a server around it in simulated time. */
 import type { Import } from '../../../src/session/carried.ts';
 import type { Recipient } from '../../../src/session/hand-overs.ts';
 import type { Admission, Run } from '../../../src/session/admission.ts';
@@ -17,15 +17,15 @@ export interface Request {
   readonly appends: boolean;
 }
 
-/** `ran`: nobody knows what has become of it. */
+/** `ran` means that the request's outcome is unknown. */
 export type Answer = { readonly list: readonly number[] } | 'refused' | 'ran';
 
-/** What instances know of each other and of the outside. */
+/** What an instance can reach outside itself. */
 export interface Surroundings {
   readonly world: World;
   readonly history: History;
   readonly slots: number;
-  /** Only instances that have not ended. */
+  /** Finds only instances that have not exited. */
   find(incarnation: string): SimulatedInstance | undefined;
 }
 
@@ -67,7 +67,7 @@ export class SimulatedInstance {
     return countedState(this.keeper, this.#around.slots);
   }
 
-  /** A request of a user, from a router or, with an epoch, from another instance. */
+  /** Serves a user request from a router or, with an epoch, from another instance. */
   serve(request: Request, forwarded: number | undefined, reply: (answer: Answer) => void): void {
     const until = this.process.now + WAIT_MS;
     this.#wait(() => {
@@ -149,7 +149,7 @@ export class SimulatedInstance {
     this.process.after(thinking, () => this.#use(request, (list) => this.#rest(run, () => finish(list))));
   }
 
-  /** Some time between what is read and the answer. */
+  /** Lets some time pass between the read and the response. */
   #rest(_: Run, then: () => void): void {
     const { random } = this.#around.world;
     const { slow } = this.#around.world.weather;
@@ -185,7 +185,7 @@ export class SimulatedInstance {
     return this.keeper.table?.terms[slot] ?? 0;
   }
 
-  /** Looks now, and again whenever something has happened, until it is done. */
+  /** Tries now, and again after every event, until the attempt succeeds. */
   #wait(attempt: () => boolean): void {
     this.#waiting.push(attempt);
     this.#look();
@@ -249,7 +249,7 @@ export class SimulatedInstance {
   }
 }
 
-/** A forwarded request waits for the table of who forwarded it, and no longer. */
+/** A forwarded request waits only until this instance has the forwarder's table. */
 function isHopeless({ to }: Admission, isTableKnown: boolean): boolean {
   return to !== 'wait' && isTableKnown;
 }

@@ -1,6 +1,6 @@
 /**
- * The decisions of the hand-over protocol in thousands of simulated clusters. `HOLDFAST_SIMULATIONS` says how many runs of
- * each kind there are, `HOLDFAST_SEED` with which they begin; a failure names the seed, and the same seed is the same run.
+ * Runs the handoff protocol in simulated clusters. `HOLDFAST_SIMULATIONS` is the number of runs of each kind, and
+ * `HOLDFAST_SEED` the first seed. A failure names its seed, which reproduces the run.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -10,7 +10,7 @@ import { KEYS, simulate, type SimulationOptions } from './simulation.ts';
 
 const RUNS = Number(process.env['HOLDFAST_SIMULATIONS'] ?? inSoak(500, 150));
 const FIRST_SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-/** The rarest of the broken rules shows in about one of a hundred runs; from this one on all show soon. */
+/** The rarest broken rule shows in about one run in a hundred. Starting at this seed, all of them show soon. */
 const FIRST_TO_FIND = 140;
 const RUNS_TO_FIND = 500;
 const KINDS = ['single', 'many', 'deaf'] as const;

@@ -1,6 +1,6 @@
 /**
- * One run: instances, two controllers, routers with tables of their own and clients, in a network that delays, drops and
- * reorders, on clocks that disagree, while processes are frozen, cut off and killed.
+ * One simulated run, with instances, two controllers, routers and clients. The network delays, drops and reorders
+ * messages, clocks disagree, and processes are frozen, partitioned and killed.
  */
 import { Keeper, type KeeperOptions } from '../../../src/session/keeper.ts';
 import { History } from './history.ts';
@@ -15,19 +15,20 @@ const START_MS = 3000;
 const CHAOS_MS = 12_000;
 const HEAL_MS = 13_000;
 const READ_MS = 5000;
-/** By then an end is known, and nothing is under way any more that was begun without knowing it. */
+/** By then an exit is detected, and everything that started before the detection has finished. */
 const NOTICED_MS = 2500;
 const CLIENT_TIMEOUT_MS = 2500;
 const IDLE_MS = 10 * 60_000;
 
 export interface SimulationOptions {
   /**
-   * `single`: instances are killed too, but a fault comes only after all copies are restored, so nothing may be lost.
-   * `many`: faults overlap; none is a kill, so nothing may be lost either.
-   * `deaf`: one instance after the other is cut off from the controllers, but not from its users and the others.
+   * The kind of faults. None of them may lose a write.
+   * - `single`: includes kills, but each fault waits until all replicas are restored.
+   * - `many`: faults overlap, but none is a kill.
+   * - `deaf`: one instance at a time is cut off from the controllers only.
    */
   readonly faults: 'single' | 'many' | 'deaf';
-  /** Something that does it wrong, to see that it is caught. */
+  /** Creates a broken keeper, for negative controls. */
   readonly makeKeeper?: (options: KeeperOptions) => Keeper;
 }
 
@@ -48,7 +49,7 @@ class Simulation {
   #started = 0;
   #requests = 0;
   #isChaos = true;
-  /** All copies have been in place at some time since the last fault that took one away. */
+  /** Whether all replicas have been restored since the last fault that removed one. */
   #isRestored = false;
   #repairs = 0;
   #isCut = false;
@@ -139,7 +140,7 @@ class Simulation {
     else this.#cutOff(victim, ms);
   }
 
-  /** Nothing is wrong just now, and the copies have been restored since something was. */
+  /** Whether no fault is active, and the replicas have been restored since the last one. */
   #isCalm(): boolean {
     const instances = this.#alive();
     return (
@@ -184,7 +185,7 @@ class Simulation {
     this.world.after(ms, () => process.thaw());
   }
 
-  /** An instance alone or with a companion is cut off from all others, or from the controllers only. */
+  /** Partitions an instance, alone or with a companion, from all others or only from the controllers. */
   #cutOff({ process }: SimulatedInstance, ms: number): void {
     if (this.#isCut) return;
     const { random } = this.world;
@@ -265,10 +266,10 @@ class Simulation {
   }
 }
 
-/** Lets one run happen. @returns what was seen; to be checked */
+/** Runs one simulation, and returns its history for checking. */
 export function simulate(seed: number, options: SimulationOptions): History {
   return new Simulation(seed, options).run();
 }
 
-/** How many keys are read at the end of a run, when all is well again. */
+/** The number of keys that are read after recovery, at the end of a run. */
 export const KEYS = SLOTS * KEYS_PER_SLOT;

@@ -1,4 +1,4 @@
-/** The table as controllers store it, by compare-and-swap: who owns what, and since when. */
+/** The table store of the simulated controllers, with compare-and-swap. */
 import { NOBODY, type Member, type ToldTable } from '../../../src/protocol/told-table.ts';
 import { nextRow, type TestRow as Row, type TestSeat as Assignment } from '../support/table.ts';
 
@@ -9,7 +9,7 @@ export interface StoredTable {
   readonly rows: readonly Row[];
 }
 
-/** What the next table is to change. */
+/** The changes for the next table. */
 export interface Edit {
   readonly rows: ReadonlyMap<number, Assignment>;
   readonly members: readonly Member[];
@@ -24,7 +24,7 @@ export class TableStore {
     this.current = { epoch: 0, members: [], gone: new Set(), rows: Array.from({ length: slots }, () => row) };
   }
 
-  /** Publishes the table after `epoch`; false when there is one already. */
+  /** Publishes the successor of table `epoch`. Returns false if it already has one. */
   publish(epoch: number, edit: Edit): boolean {
     if (this.current.epoch !== epoch) return false;
     const next = epoch + 1;

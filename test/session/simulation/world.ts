@@ -1,6 +1,6 @@
 /**
- * Simulated time, processes and network. All chance comes from one seed, so a run can be repeated exactly. A process
- * has a clock of its own, can be frozen (what comes meanwhile is handled when it thaws) and killed.
+ * Simulated time, processes and network. All randomness comes from one seed, so a run is reproducible. A process has
+ * its own clock, and can be killed, or frozen so that its messages queue up.
  */
 export class Random {
   #state: number;
@@ -9,7 +9,7 @@ export class Random {
     this.#state = Math.imul(seed ^ 0x9e3779b9, 0x85ebca6b) >>> 0;
   }
 
-  /** At least 0, less than 1: Mulberry32. */
+  /** Returns a number in [0, 1) by Mulberry32. */
   next(): number {
     this.#state = (this.#state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), this.#state | 1);
@@ -40,7 +40,7 @@ interface Event {
   readonly run: () => void;
 }
 
-/** How the network treats messages. Delays in ms. */
+/** The network's behaviour, with delays in ms. */
 export interface Weather {
   readonly drop: number;
   readonly slow: number;
@@ -71,12 +71,12 @@ export class Process {
     return this.#isFrozen;
   }
 
-  /** Its own clock, ms. */
+  /** The process's own clock, in ms. */
   get now(): number {
     return this.#offset + this.#rate * this.#world.now;
   }
 
-  /** Runs something in the process, now or when it thaws. */
+  /** Runs a task in the process, now or when it thaws. */
   handle(run: () => void): void {
     if (!this.#isAlive) return;
     if (this.#isFrozen) this.#kept.push(run);
@@ -91,7 +91,7 @@ export class Process {
     this.#isFrozen = true;
   }
 
-  /** Everything that waited is handled in an order of chance. */
+  /** Runs the queued tasks in random order. */
   thaw(): void {
     this.#isFrozen = false;
     const kept = this.#kept;
@@ -109,7 +109,7 @@ export class World {
   readonly random: Random;
   now = 0;
   weather: Weather;
-  /** Whether two processes, by name, can't talk. */
+  /** Whether two processes, given by name, are partitioned. */
   isCut: (one: string, other: string) => boolean = () => false;
   readonly #heap: Event[] = [];
   #order = 0;
@@ -124,7 +124,7 @@ export class World {
     push(this.#heap, { at: this.now + ms, order: this.#order, run });
   }
 
-  /** Lets things happen until this time. */
+  /** Advances the simulation to this time. */
   runUntil(end: number): void {
     for (let next = this.#heap[0]; next !== undefined && next.at <= end; next = this.#heap[0]) {
       pop(this.#heap);
@@ -134,7 +134,7 @@ export class World {
     this.now = end;
   }
 
-  /** A message, which may come late, out of order or never. */
+  /** Sends a message, which may be delayed, reordered or lost. */
   send(from: Process, to: Process, run: () => void): void {
     const { random, weather } = this;
     const isCut = (): boolean => this.isCut(from.name, to.name) || this.isCut(to.name, from.name);
@@ -145,7 +145,9 @@ export class World {
     });
   }
 
-  /** A request and its answer; undefined: none came in time, and the request may have been handled or still be. */
+  /**
+   * Sends a request. The response is undefined after a timeout, although the request may have run, or may still run.
+   */
   call<A>(
     { from, to, timeoutMs }: { from: Process; to: Process; timeoutMs: number },
     serve: (reply: (answer: A) => void) => void,

@@ -1,6 +1,6 @@
 /**
- * Processes of the service of the tests, and a controller for them that does what docs/session-handoff.md asks of one and no
- * more. However a test ends, `dispose` leaves no process and no file behind.
+ * Runs processes of a fixture service under a minimal controller that follows docs/session-handoff.md. `dispose` leaves
+ * no process or file behind.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -49,7 +49,7 @@ export class TestCluster implements AsyncDisposable {
     this.#service = service;
   }
 
-  /** @param service what is run: a file of `fixtures` */
+  /** @param service the name of a file in `fixtures` */
   static async start(ids: readonly string[], service = 'notes'): Promise<TestCluster> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-session-'));
     const cluster = new TestCluster(folder, fixture(`session/fixtures/${service}`));
@@ -67,7 +67,7 @@ export class TestCluster implements AsyncDisposable {
     return join(this.#folder, 'token');
   }
 
-  /** A process of those that get requests, in turn. */
+  /** Returns one of the routed processes, in rotation. */
   at(index: number): ServiceProcess {
     const routed = this.processes.filter((process) => !this.#unrouted.has(process));
     const process = routed[index % routed.length];
@@ -104,7 +104,7 @@ export class TestCluster implements AsyncDisposable {
     return started;
   }
 
-  /** From now on no request is sent to it. */
+  /** Stops routing requests to a process. */
   unroute(process: ServiceProcess): void {
     this.#unrouted.add(process);
   }
@@ -123,7 +123,7 @@ export class TestCluster implements AsyncDisposable {
     return this.find(this.rowOf(user).owner);
   }
 
-  /** Publishes the next table and tells everyone who listens. */
+  /** Publishes the next table, and sends it to every reachable process. */
   async publish(
     seat: (slot: number, row: TestRow) => TestSeat,
     not: readonly ServiceProcess[] = [],
@@ -142,7 +142,7 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** Hands over slots of one owner to one instance; gives those that were. */
+  /** Hands off slots from one owner to one instance, and returns those that moved. */
   async handOver(
     from: ServiceProcess,
     to: ServiceProcess,
@@ -153,7 +153,7 @@ export class TestCluster implements AsyncDisposable {
     return given;
   }
 
-  /** The part of a hand-over before the table: frozen and imported. Gives the slots of which that is known. */
+  /** Runs a handoff up to the import, without publishing a table. Returns the slots that were confirmed. */
   async send(
     from: ServiceProcess,
     to: ServiceProcess,
@@ -169,7 +169,7 @@ export class TestCluster implements AsyncDisposable {
     return [...this.table.rows.keys()].filter((slot) => this.table.rows[slot]?.owner === member.incarnation);
   }
 
-  /** Ends a process at once and has its slots taken over. */
+  /** Kills a process, and has its slots taken over. */
   async crash(victim: ServiceProcess): Promise<void> {
     const ended = once(victim.child, 'exit');
     victim.child.kill('SIGKILL');
@@ -189,7 +189,7 @@ export class TestCluster implements AsyncDisposable {
     return (await (await ask(`${member.url}/state`)).json()) as StateAnswer;
   }
 
-  /** Waits until every copy is where it should be. */
+  /** Waits until every replica is complete. */
   async settled(): Promise<void> {
     const until = Date.now() + ANSWER_MS;
     const looks = new Looks();
@@ -212,7 +212,7 @@ export class TestCluster implements AsyncDisposable {
   }
 }
 
-/** The table after a hand-over of these slots. */
+/** Returns the table after a handoff of these slots. */
 export function moved(
   { member: { incarnation } }: ServiceProcess,
   slots: readonly number[],
@@ -226,7 +226,7 @@ export function moved(
   };
 }
 
-/** A request of the protocol. */
+/** Sends a request to the handoff API. */
 export function ask(url: string, init: RequestInit = {}): Promise<Response> {
   const headers = { authorization: `Bearer ${TOKEN}` };
   return fetch(url, { ...init, headers, signal: AbortSignal.timeout(ANSWER_MS) });

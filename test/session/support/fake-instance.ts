@@ -1,4 +1,4 @@
-/** Another instance as a test needs it: keeps what is sent to it, and answers when it is told to. */
+/** A fake peer that stores what it receives, and can delay its responses. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -9,7 +9,7 @@ const WAIT_MS = 120_000;
 
 type Line = Readonly<Record<string, unknown>>;
 
-/** By key. */
+/** The sessions by key. */
 type Kept = Map<string, readonly number[]>;
 
 interface Received {
@@ -20,7 +20,7 @@ interface Received {
 export class FakeInstance implements AsyncDisposable {
   readonly member: Member;
   readonly imported: Kept = new Map();
-  /** What users have asked, as it was answered. */
+  /** The user requests that it has received, as described in its responses. */
   readonly requested: string[] = [];
   readonly #server: Server;
   readonly #received: Received[] = [];
@@ -44,14 +44,14 @@ export class FakeInstance implements AsyncDisposable {
     return new FakeInstance(server, token);
   }
 
-  /** What was copied of a slot. */
+  /** Returns its replica of a slot. */
   kept(slot: number): Kept {
     const kept = this.#bySlot.get(slot) ?? new Map<string, readonly number[]>();
     this.#bySlot.set(slot, kept);
     return kept;
   }
 
-  /** Copies are taken, but not answered. */
+  /** Keeps accepting copies, but withholds the responses. */
   holdAnswers(): void {
     this.#held ??= [];
   }
@@ -119,7 +119,7 @@ export class FakeInstance implements AsyncDisposable {
     }
   }
 
-  /** Knows the same table as whoever asks. */
+  /** Responds as if it had the same table as the sender. */
   #answer(path: string, [head]: readonly Line[]): object {
     if (path === '/import') return { sessions: this.imported.size };
     if (path === '/table') return { epoch: this.#epoch };
@@ -131,7 +131,7 @@ function valueOf(line: Line): readonly number[] {
   return line['value'] as readonly number[];
 }
 
-/** Answers a user's request with what came of it. */
+/** Describes a user request, for the response body. */
 function describe({ method, url, headers }: IncomingMessage, token: string): string {
   const isGenuine = headers['authorization-holdfast'] === `Bearer ${token}`;
   const under = isGenuine ? String(headers['holdfast-forwarded']) : 'nothing';

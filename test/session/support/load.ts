@@ -1,16 +1,16 @@
-/** Users who add number after number to their own list, and remember what was acknowledged. */
+/** Virtual users that append numbers to their own lists, and remember which were acknowledged. */
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TestCluster } from './cluster.ts';
 
 const REQUEST_MS = 120_000;
-/** Of a user, between two requests: without it they would take from the hand-over all that it needs to get on. */
+/** A user's pause between requests. Without it, the load would starve the handoff of CPU. */
 const THINK_MS = 20;
 
 export interface User {
   readonly name: string;
   readonly acknowledged: number[];
-  /** Answers other than 200, and requests without one. */
+  /** The requests that got a status other than 200, or no response. */
   readonly failed: { readonly n: number; readonly how: string }[];
 }
 
@@ -20,7 +20,7 @@ export class Load implements AsyncDisposable {
   readonly #ended: Promise<unknown>;
   #isOver = false;
 
-  /** @param strays a request in so many goes to another instance than the owner, as from a router with an old table; 0: none */
+  /** @param strays one request in this many goes to a non-owner, as from a router with an old table; 0 for none */
   constructor(cluster: TestCluster, users: number, strays: number) {
     this.#cluster = cluster;
     this.users = Array.from({ length: users }, (_, n) => ({
@@ -39,7 +39,7 @@ export class Load implements AsyncDisposable {
     return this.users.flatMap(({ failed }) => failed.map(({ how }) => how));
   }
 
-  /** Waits until so many more writes were acknowledged. */
+  /** Waits for this many more acknowledged writes. */
   async more(count: number): Promise<void> {
     const wanted = this.acknowledged + count;
     const until = Date.now() + 60_000;
@@ -90,7 +90,7 @@ export async function listOf(cluster: TestCluster, user: string): Promise<number
   return (await answer.json()) as number[];
 }
 
-/** Every list has what was acknowledged, in order; of a write that failed nobody knows. */
+/** Asserts that every list has its acknowledged writes in order. A failed write may or may not be there. */
 export async function assertKept(cluster: TestCluster, load: Load): Promise<void> {
   for (const { name, acknowledged, failed } of load.users) {
     const list = await listOf(cluster, name);
@@ -103,7 +103,7 @@ export async function assertKept(cluster: TestCluster, load: Load): Promise<void
   }
 }
 
-/** The requests that were run more than once, by any of the processes. */
+/** Returns the requests that ran more than once, across all processes. */
 export function runTwice(ran: readonly (readonly string[])[]): string[] {
   const seen = new Set<string>();
   return ran.flat().filter((request) => {

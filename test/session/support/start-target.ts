@@ -1,4 +1,4 @@
-/** Starts an implementation of docs/session-handoff.md, with nothing told to it yet. */
+/** Starts a fresh implementation of docs/session-handoff.md, without a table. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -15,12 +15,12 @@ export interface StartedTarget extends Target {
   readonly tokenFile: string;
 }
 
-/** The command of a service of `test/session/fixtures`. */
+/** Returns the command for a service in `test/session/fixtures`. */
 export function service(name: string): string {
   return `${process.execPath} ${fixture(`session/fixtures/${name}`)}`;
 }
 
-/** @param command starts one, which writes `{"http":PORT,"session":PORT}` on its first line of standard error */
+/** @param command must print `{"http":PORT,"session":PORT}` as its first line on stderr */
 export async function startTarget(command: string): Promise<StartedTarget> {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-conformance-'));
   const file = join(folder, 'token');

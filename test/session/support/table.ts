@@ -1,10 +1,10 @@
-/** Tables as a controller makes them, small and plain. */
+/** Builds simple tables, as a controller would. */
 import { deflateSync } from 'node:zlib';
 import { SLOTS } from '../../../src/protocol/slot.ts';
 import type { EncodedToldTable } from '../../../src/protocol/table-form.ts';
 import { NOBODY, type Member } from '../../../src/protocol/told-table.ts';
 
-/** Incarnations. */
+/** One slot's row, with its members as run ids. */
 export interface TestRow {
   readonly owner: string | undefined;
   readonly second: string | undefined;
@@ -24,7 +24,7 @@ export type TestSeat = Pick<TestRow, 'owner' | 'second'>;
 
 const NONE: TestRow = { owner: undefined, second: undefined, term: 0, ownerSince: 0, secondSince: 0 };
 
-/** The table before the first. */
+/** The empty table that precedes the first. */
 export const NO_TABLE: TestTable = {
   epoch: 0,
   members: [],
@@ -32,7 +32,7 @@ export const NO_TABLE: TestTable = {
   rows: Array.from({ length: SLOTS }, () => NONE),
 };
 
-/** The next table; `seat` says who has a slot now. */
+/** Returns the next table. `seat` gives each slot's members. */
 export function nextTable(
   before: TestTable,
   members: readonly Member[],
@@ -43,7 +43,7 @@ export function nextTable(
   return { epoch, members, gone: change.gone ?? [], rows };
 }
 
-/** A row after an epoch in which it is to be like this: what does not change keeps its term and sinces. */
+/** Returns a row with new members at `epoch`. Whatever is unchanged keeps its term and `since`. */
 export function nextRow(row: TestRow, { owner, second }: TestSeat, epoch: number): TestRow {
   if (row.owner === owner && row.second === second) return row;
   const since = (member: string | undefined): number => {

@@ -1,18 +1,18 @@
-/** An implementation of docs/session-handoff.md that is checked, and a controller that tells it tables. */
+/** An implementation of docs/session-handoff.md under test, and a controller that sends it tables. */
 import { decodeToldTable } from '../../../src/protocol/table-form.ts';
 import type { Member, ToldTable } from '../../../src/protocol/told-table.ts';
 import { encoded, nextTable, NO_TABLE, type TestSeat, type TestTable } from './table.ts';
 
 export const ANSWER_MS = 120_000;
 
-/** A running implementation, with nothing told to it yet. */
+/** A running implementation that has no table yet. */
 export interface Target extends AsyncDisposable {
-  /** Its interface for controller and instances. */
+  /** The URL of its handoff API. */
   readonly url: string;
-  /** Where it serves users. */
+  /** The URL at which it serves users. */
   readonly http: string;
   readonly token: string;
-  /** Its own id. */
+  /** Its instance id. */
   readonly id: string;
 }
 
@@ -26,13 +26,13 @@ export class Controller {
     this.#members = members;
   }
 
-  /** Publishes the next table, in which all slots have these members, and tells it. */
+  /** Publishes and sends the next table, in which every slot has these members. */
   async publish(seat: TestSeat, gone: readonly string[] = []): Promise<Response> {
     this.table = nextTable(this.table, this.#members, { gone, seat: () => seat });
     return this.tell(this.table);
   }
 
-  /** Publishes a table and tells nobody. */
+  /** Publishes a table without sending it. */
   miss(seat: TestSeat): void {
     this.table = nextTable(this.table, this.#members, { seat: () => seat });
   }
@@ -42,7 +42,7 @@ export class Controller {
   }
 }
 
-/** Asks at the interface for controller and instances. */
+/** Sends a request to the handoff API. */
 export function send(target: Target, method: string, path: string, body?: string): Promise<Response> {
   const headers = { authorization: `Bearer ${target.token}` };
   const signal = AbortSignal.timeout(ANSWER_MS);
