@@ -17,6 +17,7 @@ const TESTING = {
   ...RUNTIME,
   'mariadb-backup': 'mariadb-backup',
   chromium: 'chromium',
+  curl: 'curl',
   nginx: 'nginx-light',
   setpriv: 'util-linux',
   ip: 'iproute2',

@@ -46,7 +46,7 @@ const MARKS = { kept: ['green', '✔'], broken: ['red', '✘'], skipped: ['dim',
 
 function renderVerdict({ result, rule, found, section }: Verdict, paint: Paint): string {
   const [colour, mark] = MARKS[result];
-  const why = found === undefined ? '' : `\n    ${found}\n    docs/hand-over.md, "${section}"`;
+  const why = found === undefined ? '' : `\n    ${found}\n    docs/session-handoff.md, "${section}"`;
   return `${paint(colour, mark)} It ${rule}.${why}`;
 }
 

@@ -1,4 +1,4 @@
-/** What the table "Order and time" of docs/database.md says, asked for at a running application. */
+/** What the section "Order and time" of docs/database.md says, asked for at a running application. */
 import assert from 'node:assert/strict';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { openPool } from '../../examples/community/shared/database.ts';

@@ -27,10 +27,7 @@ for (const version of HELMS)
   test(`${version} installs, upgrades and removes the charts; the definition of App stays`, async () => {
     await cluster.kubectl(['delete', 'crd/apps.holdfast.dev', '--ignore-not-found']);
     const image = { repository: 'localhost/holdfast', tag: 'test', pullPolicy: 'Never' };
-    assert.match(
-      run(version, ['install', 'holdfast', 'charts/holdfast'], { image }),
-      /looks after the Apps of/,
-    );
+    assert.match(run(version, ['install', 'holdfast', 'charts/holdfast'], { image }), /manages the Apps of/);
     await cluster.kubectl(['wait', 'crd/apps.holdfast.dev', '--for=condition=Established', '--timeout=30s']);
     run(version, ['upgrade', 'holdfast', 'charts/holdfast'], { image, replicas: 1 });
 

@@ -82,12 +82,12 @@ spec:
                         type: string
                         pattern: \S
                         maxLength: 100000
-                        description: The command that starts one instance on a machine, where the file is; it listens on HOST and PORT.
+                        description: The shell command that starts one instance on a machine, which must listen on HOST and PORT.
                       image:
                         type: string
                         pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$
                         maxLength: 500
-                        description: The image that an instance is started from on a cluster.
+                        description: The container image on Kubernetes.
                       env:
                         type: object
                         maxProperties: 200
@@ -99,22 +99,22 @@ spec:
                             value:
                               type: string
                               maxLength: 100000
-                              description: The value itself; for what is no secret.
+                              description: A literal value, for anything that is not secret.
                             from:
                               type: string
                               pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                               maxLength: 250
-                              description: The variable of the calling shell that has the value.
+                              description: The name of a variable in the calling shell.
                             file:
                               type: string
                               pattern: .
                               maxLength: 4096
-                              description: The file that has the value, relative to the folder of this file.
+                              description: A file with the value, relative to the folder of holdfast.yaml.
                             secret:
                               type: string
                               pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                               maxLength: 253
-                              description: The secret that has the value under `key`; on a machine the folder .holdfast/secrets/SECRET.
+                              description: The Secret with the value under `key`, or on a machine the folder .holdfast/secrets/SECRET.
                             key:
                               type: string
                               pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
@@ -124,12 +124,12 @@ spec:
                               type: integer
                               minimum: 16
                               maximum: 1024
-                              description: A random value of so many bytes, made once and kept.
+                              description: The length in bytes of a random value that is generated once and kept.
                             service:
                               type: string
                               pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                               maxLength: 40
-                              description: The service that has the same value, under `key` or the same name.
+                              description: Another service whose variable (`key`, or the same name) supplies the value.
                           x-kubernetes-validations:
                             - rule: "[(has(self.value) && !(has(self.key))), (has(self.generate) && !(has(self.key))), (has(self.from) && !(has(self.key))), (has(self.file) && !(has(self.key))), (has(self.secret) && has(self.key)), has(self.service)].exists_one(fits, fits)"
                               message: must have exactly one of value, generate, from, file, secret together with key, service
@@ -144,33 +144,33 @@ spec:
                         type: string
                         enum:
                           - none
-                        description: none for a worker, which listens to nobody and is asked nothing.
+                        description: Marks a worker, which gets no port, requests or health checks.
                       health:
                         type: object
-                        description: How an instance is asked whether it can take users.
+                        description: The health checks.
                         properties:
                           ready:
                             type: string
                             pattern: ^\/[!-~]*$
                             maxLength: 1000
-                            description: "The path that answers 2xx when an instance can take users. Default: /ready."
+                            description: "The path of the readiness probe, which must return 2xx. Default: /ready."
                           live:
                             type: string
                             pattern: ^\/[!-~]*$
                             maxLength: 1000
-                            description: The path that answers 2xx while an instance is alive.
+                            description: The path of the liveness probe, which must return 2xx.
                           start:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                            description: "How long an instance may take until it is ready. Default: 30s."
+                            description: "How long an instance may take to become ready. Default: 30s."
                           timeout:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                            description: How long one answer may take; 2s, and on a cluster 5s once it has been ready.
+                            description: The timeout of one probe, by default 2s, or 5s on Kubernetes after startup.
                           headers:
                             type: object
                             maxProperties: 10
-                            description: What these questions carry, for a service that answers only under its own name or only to HTTPS.
+                            description: The request headers of the probes, for a service that requires its own host name or HTTPS.
                             additionalProperties:
                               type: string
                               pattern: ^[\x21-\x7e]([\x20-\x7e]*[\x21-\x7e])?$
@@ -183,35 +183,35 @@ spec:
                         type: object
                         required:
                           - key
-                        description: For a service that keeps the sessions of its users in memory.
+                        description: Enables sticky sessions, for a service that keeps sessions in memory.
                         properties:
                           key:
                             type: object
-                            description: What names the user in a request.
+                            description: The part of a request that identifies the user.
                             properties:
                               header:
                                 type: string
                                 pattern: ^[A-Za-z][A-Za-z0-9-]*$
                                 maxLength: 100
-                                description: The request header that names the user.
+                                description: The request header that identifies the user.
                               cookie:
                                 type: string
                                 pattern: ^[A-Za-z0-9._-]+$
                                 maxLength: 100
-                                description: The cookie that names the user.
+                                description: The cookie that identifies the user.
                               assign:
                                 type: boolean
-                                description: Whether the router gives the cookie, at random, to users without it.
+                                description: Whether the router assigns a random cookie to users without one.
                               query:
                                 type: string
                                 pattern: ^[A-Za-z0-9._-]+$
                                 maxLength: 100
-                                description: The parameter behind the ? that names the user.
+                                description: The query parameter that identifies the user.
                               path:
                                 type: integer
                                 minimum: 1
                                 maximum: 20
-                                description: "The segment of the whole path that names the user: 2 is ann in /users/ann/orders."
+                                description: The path segment that identifies the user, such as 2 for ann in /users/ann/orders.
                             x-kubernetes-validations:
                               - rule: "[(has(self.header) && !(has(self.assign))), (has(self.query) && !(has(self.assign))), (has(self.path) && !(has(self.assign))), has(self.cookie)].exists_one(fits, fits)"
                                 message: must have exactly one of header, query, path, cookie
@@ -222,22 +222,22 @@ spec:
                               - maglev
                               - ring
                               - rendezvous
-                            description: "How users are assigned to instances. Default: steady."
+                            description: "The algorithm that assigns users to instances. Default: steady."
                           idle:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                            description: "How long a session lives unused. Default: 15m."
+                            description: "How long an unused session lives. Default: 15m."
                           drain:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                            description: "How long a leaving instance may keep its users. Default: 10m."
+                            description: "How long a draining instance may keep its users. Default: 10m."
                           warmup:
                             type: string
                             pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                            description: "How long a new instance takes until it has its full share of new users; with steady, without handoff. Default: 0s."
+                            description: "How long a new instance takes to reach its full share of new users (only for steady without handoff). Default: 0s."
                           handoff:
                             type: boolean
-                            description: "Whether the service speaks the hand-over protocol, so that sessions move and survive a crash. Default: false."
+                            description: "Whether the service implements session handoff, so that sessions survive releases and crashes. Default: false."
                         x-kubernetes-validations:
                           - rule: "!has(self.handoff) || !self.handoff || !has(self.table) || self.table == 'steady'"
                             message: "table: with handoff it is steady, as a few slots move at a time"
@@ -249,58 +249,58 @@ spec:
                         enum:
                           - all
                           - url
-                        description: url leaves DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME unset; all without it.
+                        description: Whether to set DATABASE_HOST, _PORT, _USER, _PASSWORD and _NAME (all, the default) or only the URLs.
                       resources:
                         type: object
-                        description: What one instance takes of a node of the cluster.
+                        description: The Kubernetes resources of each instance.
                         properties:
                           cpu:
                             type: string
                             pattern: ^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)$
-                            description: The CPU that is reserved for one, in cores or, with m, in thousandths of a core.
+                            description: The CPU request, in cores or millicores.
                           memory:
                             type: string
                             pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
-                            description: The memory that is reserved for one, and the most that it may take.
+                            description: The memory request and limit.
                       instances:
                         type: object
-                        description: How many instances run.
+                        description: The number of instances, and the autoscaling targets.
                         properties:
                           min:
                             type: integer
                             minimum: 1
                             maximum: 100
-                            description: "The least number of instances. Default: 2."
+                            description: "The minimum number of instances. Default: 2."
                           max:
                             type: integer
                             minimum: 1
                             maximum: 100
-                            description: The greatest number of instances; 10, or min if that is more.
+                            description: The maximum number of instances, by default the larger of 10 and min.
                           cpu:
                             type: string
                             pattern: ^[0-9]{1,3}%$
-                            description: The share of resources.cpu above which there are more; on a machine, of a processor.
+                            description: The autoscaling target as a share of resources.cpu, or of one CPU on a machine.
                           memory:
                             type: string
                             pattern: ^[0-9]{1,3}%$
-                            description: "On a cluster: the share of resources.memory (256Mi without it) above which there are more."
+                            description: The autoscaling target on Kubernetes as a share of resources.memory (by default 256Mi).
                           sessions:
                             type: integer
                             minimum: 1
                             maximum: 1000000
-                            description: The users with a session that one instance is to have; above that there are more.
+                            description: The autoscaling target in sessions per instance.
                           requests:
                             type: integer
                             minimum: 1
                             maximum: 1000000
-                            description: The requests a second that one instance is to have; above that there are more.
+                            description: The autoscaling target in requests per second per instance.
                         x-kubernetes-validations:
                           - rule: "!has(self.max) || self.max >= (has(self.min) ? self.min : 2)"
                             message: max is less than min, which is 2 by default
                       stop:
                         type: string
                         pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                        description: "How long an instance may take to end after SIGTERM. Default: 10s."
+                        description: "How long an instance may take to exit after SIGTERM. Default: 10s."
                     x-kubernetes-validations:
                       - rule: "!has(self.stateful) || !has(self.instances) || !has(self.instances.cpu) && !has(self.instances.memory)"
                         message: "instances: cpu and memory are for stateless services only"
@@ -315,7 +315,7 @@ spec:
                   type: object
                   minProperties: 1
                   maxProperties: 200
-                  description: Which service gets the requests below a path; the longest path wins.
+                  description: Maps path prefixes to services, and the longest match wins.
                   additionalProperties:
                     type: string
                     pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
@@ -325,39 +325,39 @@ spec:
                       message: each name in this map must match ^\/$|^(\/[.~-]*[A-Za-z0-9_][A-Za-z0-9._~-]*)+$ and have at most 200 characters
                 router:
                   type: object
-                  description: Where users reach the application.
+                  description: The entry point for users.
                   properties:
                     host:
                       type: string
                       pattern: ^[A-Za-z0-9.:-]+$
                       maxLength: 253
-                      description: "The address that the router listens on, on a machine; 0.0.0.0 for all. Default: 127.0.0.1."
+                      description: "The listen address on a machine, or 0.0.0.0 for all. Default: 127.0.0.1."
                     port:
                       type: integer
                       minimum: 0
                       maximum: 65535
-                      description: "The port that the router listens on, on a machine; 0 for any free one. Default: 8080."
+                      description: "The HTTP port on a machine, or 0 for a free one. Default: 8080."
                     instances:
                       type: integer
                       minimum: 1
                       maximum: 20
-                      description: "How many routers there are on a cluster. Default: 2."
+                      description: "The number of router pods on Kubernetes. Default: 2."
                     service:
                       type: string
                       enum:
                         - ClusterIP
                         - NodePort
                         - LoadBalancer
-                      description: "How the routers are reached on a cluster: the type of their Service. Default: ClusterIP."
+                      description: "The type of the routers' Kubernetes Service. Default: ClusterIP."
                     nodePort:
                       type: integer
                       minimum: 1
                       maximum: 65535
-                      description: The port on each node of the cluster, for NodePort and LoadBalancer.
+                      description: The HTTP node port, for NodePort and LoadBalancer.
                     annotations:
                       type: object
                       maxProperties: 200
-                      description: Annotations of the routers' Service on a cluster, for the cloud's load balancer.
+                      description: The annotations of the routers' Service, such as those for a cloud load balancer.
                       additionalProperties:
                         type: string
                         maxLength: 10000
@@ -370,63 +370,63 @@ spec:
                       enum:
                         - Cluster
                         - Local
-                      description: "For NodePort and LoadBalancer: with Local the routers see the addresses of users."
+                      description: The policy for NodePort and LoadBalancer, where Local preserves client addresses.
                     ipFamilyPolicy:
                       type: string
                       enum:
                         - SingleStack
                         - PreferDualStack
                         - RequireDualStack
-                      description: Whether the routers' Service has IPv4 and IPv6 addresses, on a cluster with both.
+                      description: The IP family policy of the routers' Service on a dual-stack cluster.
                     trustedProxies:
                       type: array
                       maxItems: 50
-                      description: The proxies before the router that are believed who the user is, and nobody else.
+                      description: The only proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted.
                       items:
                         type: string
                         pattern: ^[0-9A-Fa-f.:]+(\/[0-9]{1,3})?$
                         maxLength: 50
-                        description: An address, or a network with the length of its prefix.
+                        description: An IP address or a CIDR network.
                     tls:
                       type: object
                       required:
                         - secret
-                      description: Lets the routers take HTTPS.
+                      description: Enables HTTPS on the routers.
                       properties:
                         secret:
                           type: string
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                           maxLength: 253
-                          description: The secret with `tls.crt` and `tls.key`; on a machine files in `.holdfast/secrets/NAME`.
+                          description: The Secret with `tls.crt` and `tls.key`, or on a machine the folder `.holdfast/secrets/NAME`.
                         port:
                           type: integer
                           minimum: 0
                           maximum: 65535
-                          description: "The port for HTTPS on a machine; 0 for any free one. A cluster has 443. Default: 8443."
+                          description: "The HTTPS port on a machine, or 0 for a free one (Kubernetes uses 443). Default: 8443."
                         nodePort:
                           type: integer
                           minimum: 1
                           maximum: 65535
-                          description: The port for HTTPS on each node of the cluster, for NodePort and LoadBalancer.
+                          description: The HTTPS node port, for NodePort and LoadBalancer.
                         redirect:
                           type: boolean
-                          description: "Whether users who come by HTTP are sent to HTTPS. Default: true."
+                          description: "Whether HTTP requests are redirected to HTTPS. Default: true."
                     ingress:
                       type: object
                       required:
                         - host
-                      description: An Ingress in front of the routers on a cluster.
+                      description: A Kubernetes Ingress in front of the routers.
                       properties:
                         host:
                           type: string
                           pattern: ^(\*\.)?[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                           maxLength: 253
-                          description: The name under which users reach it.
+                          description: The public host name.
                         class:
                           type: string
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                           maxLength: 253
-                          description: The ingress class; without it the cluster's default.
+                          description: The ingress class, by default the cluster's.
                         tls:
                           type: string
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
@@ -435,7 +435,7 @@ spec:
                         annotations:
                           type: object
                           maxProperties: 200
-                          description: Annotations of the Ingress, for its controller.
+                          description: The annotations of the Ingress.
                           additionalProperties:
                             type: string
                             maxLength: 10000
@@ -445,16 +445,16 @@ spec:
                               message: each name in this map must match ^([a-z0-9]([-.a-z0-9]*[a-z0-9])?\/)?[A-Za-z0-9]([-_.A-Za-z0-9]*[A-Za-z0-9])?$ and have at most 317 characters
                     resources:
                       type: object
-                      description: What one router takes of a node of the cluster.
+                      description: The Kubernetes resources of each router.
                       properties:
                         cpu:
                           type: string
                           pattern: ^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)$
-                          description: The CPU that is reserved for one, in cores or, with m, in thousandths of a core.
+                          description: The CPU request, in cores or millicores.
                         memory:
                           type: string
                           pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
-                          description: The memory that is reserved for one, and the most that it may take.
+                          description: The memory request and limit.
                   x-kubernetes-validations:
                     - rule: "!has(self.nodePort) || has(self.service) && self.service != 'ClusterIP'"
                       message: "nodePort: a ClusterIP has no port on the nodes; say service: NodePort"
@@ -466,7 +466,7 @@ spec:
                   type: object
                   required:
                     - topology
-                  description: The database; every service gets its URL as DATABASE_URL.
+                  description: The MariaDB database, which every service gets as DATABASE_URL.
                   properties:
                     topology:
                       type: string
@@ -475,80 +475,80 @@ spec:
                         - replication
                         - galera
                         - external
-                      description: "single: one MariaDB; replication: with replicas; galera: a Galera cluster; external: your own."
+                      description: One managed MariaDB server, a primary with replicas, a Galera cluster, or a server that you manage.
                     instances:
                       type: integer
                       minimum: 2
                       maximum: 9
-                      description: How many servers there are with topology replication or galera; 3 without it.
+                      description: The number of servers for replication or galera, by default 3.
                     withoutReplicas:
                       type: string
                       enum:
                         - wait
                         - write
-                      description: Whether writes wait while no replica can acknowledge them, or are made at the primary alone.
+                      description: Whether writes wait (the default) or commit on the primary alone when no replica can acknowledge them.
                     failoverTimeout:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                      description: How long the primary of several servers may be unresponsive before a failover; 2s without it.
+                      description: How long the primary may be unresponsive before a failover, by default 2s.
                     name:
                       type: string
                       pattern: ^[A-Za-z0-9_]+$
                       maxLength: 64
-                      description: The name of the database; by default that of the application, with _ for -.
+                      description: The database name, by default the application name with _ instead of -.
                     memory:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
-                      description: "The memory for cached data (InnoDB buffer pool). Default: 128Mi."
+                      description: "The size of the InnoDB buffer pool. Default: 128Mi."
                     storage:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
-                      description: "The size of the volume on a cluster. Default: 10Gi."
+                      description: "The size of each volume on Kubernetes. Default: 10Gi."
                     storageClass:
                       type: string
                       pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                       maxLength: 253
-                      description: The storage class of the volume on a cluster; without it the cluster's default.
+                      description: The storage class on Kubernetes, by default the cluster's.
                     existingSecret:
                       type: string
                       pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                       maxLength: 253
-                      description: A Secret of your own with the passwords on a cluster, a key for each account.
+                      description: Your own Kubernetes Secret with one password per account, instead of generated ones.
                     resources:
                       type: object
-                      description: What the server takes of a node of the cluster.
+                      description: The Kubernetes resources of each server.
                       properties:
                         cpu:
                           type: string
                           pattern: ^([0-9]{1,6}m|[0-9]{1,3}(\.[0-9]{1,3})?)$
-                          description: The CPU that is reserved for one, in cores or, with m, in thousandths of a core.
+                          description: The CPU request, in cores or millicores.
                         memory:
                           type: string
                           pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
-                          description: The memory that is reserved for one, and the most that it may take.
+                          description: The memory request and limit.
                     url:
                       type: object
-                      description: "Where the URL of your own server comes from, for example { from: DATABASE_URL }."
+                      description: "The source of the URL of an external server, such as { from: DATABASE_URL }."
                       properties:
                         value:
                           type: string
                           maxLength: 100000
-                          description: The value itself; for what is no secret.
+                          description: A literal value, for anything that is not secret.
                         from:
                           type: string
                           pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                           maxLength: 250
-                          description: The variable of the calling shell that has the value.
+                          description: The name of a variable in the calling shell.
                         file:
                           type: string
                           pattern: .
                           maxLength: 4096
-                          description: The file that has the value, relative to the folder of this file.
+                          description: A file with the value, relative to the folder of holdfast.yaml.
                         secret:
                           type: string
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                           maxLength: 253
-                          description: The secret that has the value under `key`; on a machine the folder .holdfast/secrets/SECRET.
+                          description: The Secret with the value under `key`, or on a machine the folder .holdfast/secrets/SECRET.
                         key:
                           type: string
                           pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
@@ -561,27 +561,27 @@ spec:
                           message: "from and file are for a machine; on a cluster write { secret: NAME, key: KEY }"
                     replicas:
                       type: object
-                      description: Where the URLs of its replicas come from, spaces between them; a backfill waits for those.
+                      description: The source of the space-separated URLs of external replicas, which backfills wait for.
                       properties:
                         value:
                           type: string
                           maxLength: 100000
-                          description: The value itself; for what is no secret.
+                          description: A literal value, for anything that is not secret.
                         from:
                           type: string
                           pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                           maxLength: 250
-                          description: The variable of the calling shell that has the value.
+                          description: The name of a variable in the calling shell.
                         file:
                           type: string
                           pattern: .
                           maxLength: 4096
-                          description: The file that has the value, relative to the folder of this file.
+                          description: A file with the value, relative to the folder of holdfast.yaml.
                         secret:
                           type: string
                           pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                           maxLength: 253
-                          description: The secret that has the value under `key`; on a machine the folder .holdfast/secrets/SECRET.
+                          description: The Secret with the value under `key`, or on a machine the folder .holdfast/secrets/SECRET.
                         key:
                           type: string
                           pattern: ^\.?[A-Za-z0-9_-][A-Za-z0-9._-]*$
@@ -609,37 +609,37 @@ spec:
                       message: "replicas: only topology external has it"
                 migrations:
                   type: object
-                  description: The changes of the database schema, applied in order before the services start.
+                  description: The schema migrations, applied in order before new code starts.
                   properties:
                     path:
                       type: string
                       pattern: .
                       maxLength: 4096
-                      description: "The folder with the files V1__name.sql, V2__name.sql, ... on a machine. Default: ./migrations."
+                      description: "The folder of SQL files, such as V1__name.sql. Default: ./migrations."
                     run:
                       type: string
                       pattern: \S
                       maxLength: 100000
-                      description: "In place of files: a command that migrates, such as python manage.py migrate."
+                      description: A migration command to run instead of SQL files, such as python manage.py migrate.
                     service:
                       type: string
                       pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                       maxLength: 40
-                      description: The service whose environment and image that command gets; without it the first one.
+                      description: The service whose environment and image the command uses, by default the first.
                     timeout:
                       type: string
                       pattern: ^[0-9]{1,9}(ms|s|m|h)$
-                      description: How long that command may run before it is stopped and has failed; no limit without it.
+                      description: How long the command may run before it is stopped and fails, by default without limit.
                     image:
                       type: string
                       pattern: ^[A-Za-z0-9][A-Za-z0-9._:/@-]*$
                       maxLength: 500
-                      description: The image that has the files in /migrations, for a cluster.
+                      description: An image with the SQL files in /migrations, for Kubernetes.
                     configMap:
                       type: string
                       pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
                       maxLength: 253
-                      description: The ConfigMap that has the files as its keys, for a cluster.
+                      description: A ConfigMap with the SQL files as its keys, for Kubernetes.
                   x-kubernetes-validations:
                     - rule: "!((has(self.image) && has(self.configMap)))"
                       message: must not have image together with configMap
@@ -647,30 +647,30 @@ spec:
                   type: object
                   required:
                     - store
-                  description: Logs of transactions in one order; every service gets LEDGER_URL.
+                  description: Optional gapless transaction logs, which every service gets as LEDGER_URL.
                   properties:
                     store:
                       type: string
                       enum:
                         - database
-                      description: "database: the logs are in the application's own database."
+                      description: Where the logs are stored, which is always the application's database.
                 logs:
                   type: object
-                  description: The output of the processes.
+                  description: The log files of the processes.
                   properties:
                     size:
                       type: string
                       pattern: ^[0-9]{1,12}(Ki|Mi|Gi|k|M|G)$
-                      description: "How much output of each process is kept on a machine. Default: 10Mi."
+                      description: "The size limit of each log file on a machine. Default: 10Mi."
                 smoke:
                   type: array
                   maxItems: 20
-                  description: Requests that show that the application works, sent in this order.
+                  description: The requests that `holdfast smoke` and `helm test` send, in this order.
                   items:
                     type: object
                     required:
                       - path
-                    description: One request through the router, and its right answer.
+                    description: One request through the router, with its expected status.
                     properties:
                       method:
                         type: string
@@ -681,7 +681,7 @@ spec:
                           - PUT
                           - PATCH
                           - DELETE
-                        description: "The method. Default: GET."
+                        description: "The HTTP method. Default: GET."
                       path:
                         type: string
                         pattern: ^\/[!-~]*$
@@ -690,7 +690,7 @@ spec:
                       headers:
                         type: object
                         maxProperties: 200
-                        description: The headers.
+                        description: The request headers.
                         additionalProperties:
                           type: string
                           pattern: ^[!-~]([ -~]*[!-~])?$
@@ -701,16 +701,16 @@ spec:
                       body:
                         type: string
                         maxLength: 10000
-                        description: The body.
+                        description: The request body.
                       status:
                         type: integer
                         minimum: 200
                         maximum: 599
-                        description: "The status of the right answer. Default: 200."
+                        description: "The expected response status. Default: 200."
                 imagePullSecrets:
                   type: array
                   maxItems: 20
-                  description: "On a cluster: Secrets with the logins of registries, for all pods."
+                  description: The Kubernetes Secrets with registry credentials, for all pods.
                   items:
                     type: object
                     required:
@@ -724,10 +724,10 @@ spec:
                         description: The name of the Secret.
                 testing:
                   type: boolean
-                  description: "Whether this installation is there to be tested: `holdfast capacity` may put load on it."
+                  description: Whether `holdfast capacity` and `holdfast drill` may run without `--yes`.
                 paused:
                   type: boolean
-                  description: "On a cluster: everything is left as it is until this is false. Default: false."
+                  description: "Whether reconciliation on Kubernetes is suspended. Default: false."
               x-kubernetes-validations:
                 - rule: self.services.all(service, size(self.name) + size(service) <= 45)
                   message: the name of the application and that of a service have at most 45 characters together

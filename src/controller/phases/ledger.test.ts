@@ -57,9 +57,12 @@ test('a ledger needs a database, its name and its variable', () => {
   const refused = (more: object, word: RegExp): void =>
     assert.throws(() => appFromData({ ...file, ledger: { store: 'database' }, ...more }), word);
   refused({ database: undefined }, /ledger: there is no database/);
-  refused({ services: { ledger: { run: 'x' } } }, /services\.ledger: remove it: the ledger is called so/);
+  refused(
+    { services: { ledger: { run: 'x' } } },
+    /services\.ledger: remove it: this name is reserved for the ledger/,
+  );
   const env = { LEDGER_URL: { value: 'x' } };
-  refused({ services: { web: { run: 'x', env } } }, /LEDGER_URL: remove it: with a ledger Holdfast gives it/);
+  refused({ services: { web: { run: 'x', env } } }, /LEDGER_URL: remove it: with a ledger, Holdfast sets it/);
   // Without a ledger these words are the user's own.
   appFromData({ ...file, services: { ledger: { run: 'x', env } } });
 });

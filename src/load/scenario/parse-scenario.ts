@@ -30,7 +30,7 @@ function kindOf(data: unknown): FileKind {
       path.at(-2) === 'keep'
         ? Object.keys(keepPlaces)
         : keysIn(z.toJSONSchema(scenarioSchema, { target: 'draft-07', io: 'input' }), path),
-    notBuiltYet: () => undefined,
+
     mayBeSecret: (path) => path.some((key) => SECRET_KEYS.has(key)) || hasQuery(valueAt(data, ...path)),
   };
 }

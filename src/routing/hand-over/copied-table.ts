@@ -1,7 +1,7 @@
 /**
  * The owner table of a service that hands sessions over. Besides its owner a slot has a second owner, who has a
  * copy of the slot's sessions, a term, and for both the epoch from which on they have been members; by these
- * whoever is told about a slot knows what is newer (docs/hand-over.md). Members are told apart by incarnation:
+ * whoever is told about a slot knows what is newer (docs/session-handoff.md). Members are told apart by incarnation:
  * one that started again has forgotten everything, whatever its id.
  */
 import type { Member, ToldTable } from '../../protocol/told-table.ts';

@@ -1,4 +1,4 @@
-/** What a controller asks of the instances of a service that hands sessions over, as docs/hand-over.md has it. */
+/** What a controller asks of the instances of a service that hands sessions over, as docs/session-handoff.md has it. */
 import { z } from 'zod';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/told-table.ts';

@@ -1,6 +1,6 @@
 /**
  * Ends a user's pin when the service's own answer says that the session is over: by a header, or by deleting the
- * cookie that names the user. Why so is in `docs/decisions/0037-the-answer-ends-the-pin.md`.
+ * cookie that names the user. Why so is in `docs/decisions/0037-the-response-ends-the-session.md`.
  *
  * HAProxy has no action that removes an entry of a stick table, and teaches no other router that one was removed. So
  * the entry stays and is marked, which is taught like the pin itself; the next session takes the mark away.

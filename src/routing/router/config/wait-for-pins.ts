@@ -1,7 +1,7 @@
 /**
  * Lets nobody follow the owner table before this worker of HAProxy knows the pins: it takes requests from
  * its first moment on, and is taught the pins of the worker before it, or of other routers, a little later.
- * Until then a user without a pin waits, see `docs/decisions/0014-wait-for-the-pins.md`.
+ * Until then a user without a pin waits, see `docs/decisions/0014-wait-for-stick-tables.md`.
  *
  * That the pins are known is told by a server of a backend that gets no requests: it is ready. The worker
  * finds it out by itself; who knows that there is nothing to learn may tell it sooner.
