@@ -2,6 +2,7 @@
  * What Holdfast adds to a service's pod: the containers that wait for the migrations, and for a service
  * with sessions the one that holds the pod's end back until its users have left.
  */
+import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
 import { leaveTime } from './leave-time.ts';
 import { namesOf, PORTS } from './names.ts';
@@ -25,8 +26,8 @@ const MEBIBYTE = 1024 ** 2;
 
 /** Containers and volumes, for the pod of a service or of a migrator. */
 export interface PodAddition {
-  readonly initContainers: readonly object[];
-  readonly volumes: readonly object[];
+  readonly initContainers: Container[];
+  readonly volumes: Volume[];
 }
 
 /** What is added to the pods of one service. */
@@ -73,8 +74,8 @@ export function migratorContainer(
   name: string,
   args: readonly string[],
   images: Images,
-  env: readonly object[],
-): Record<string, unknown> {
+  env: EnvVar[],
+): Container {
   return {
     name,
     image: images.database,
@@ -91,7 +92,7 @@ export function migratorContainer(
   };
 }
 
-export const SCRATCH_VOLUME = { name: 'scratch', emptyDir: {} };
+export const SCRATCH_VOLUME: Volume = { name: 'scratch', emptyDir: {} };
 
 function waitForMigrations(app: App, service: Service, images: Images, files: MigrationFiles): PodAddition {
   const source = migrationFiles(files, images.pullPolicy);
@@ -121,7 +122,7 @@ const SESSION_VARIABLES = [
 /** What the containers of an instance know each other by, where sessions are handed over. */
 export const SESSION_TOKEN_MOUNT = { name: 'sessions', mountPath: SESSION_TOKEN_FOLDER, readOnly: true };
 
-function sessionToken(app: App, service: string): object {
+function sessionToken(app: App, service: string): Volume {
   const secret = { secretName: namesOf(app.name).sessions, items: [{ key: service, path: 'token' }] };
   return { name: SESSION_TOKEN_MOUNT.name, secret };
 }

@@ -1,4 +1,5 @@
 /** Everything that an application consists of on a cluster, as objects. Pure. */
+import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
 import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { shortDigest } from '../../../base/digest.ts';
@@ -97,16 +98,16 @@ function inputOf(app: App, service: Service, around: Surroundings): ServiceInput
 }
 
 /** As long as nothing of the service itself changes, its pods stay as they were made. */
-function podInForce(input: ServiceInput, { deployed, isInForce }: Surroundings): object | undefined {
+function podInForce(input: ServiceInput, { deployed, isInForce }: Surroundings): PodTemplateSpec | undefined {
   // Pods of an installation whose migrations failed wait for files that will never be applied.
   if (!isInForce) return undefined;
   const annotations = deployed(input.service.name);
   if (annotations?.[ANNOTATIONS.template] !== templateOf(input)) return undefined;
-  return object(annotations[ANNOTATIONS.pod]);
+  return parsePodTemplate(annotations[ANNOTATIONS.pod]);
 }
 
 /** Undefined for what was damaged by hand. */
-function object(text: string | undefined): object | undefined {
+function parsePodTemplate(text: string | undefined): PodTemplateSpec | undefined {
   try {
     const value: unknown = JSON.parse(text ?? '');
     return typeof value === 'object' && value !== null ? value : undefined;

@@ -2,12 +2,14 @@
  * The Job in which a program of the application's own migrates, such as that of a framework: in the image of a service and
  * with its environment, but with an account that may change the schema. Pure.
  */
+import type { Container, EnvVar } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
+import { defined } from '../../../base/defined.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
-import { jobSpec } from './job-spec.ts';
+import { jobSpec, onePodAtATime } from './pod.ts';
 import { CONTAINER_SECURITY, resources, seconds } from './pod-parts.ts';
-import { databaseParts, routerUrl, serviceEnvironment, type EnvVar } from './service-environment.ts';
+import { databaseParts, routerUrl, serviceEnvironment } from './service-environment.ts';
 
 export interface MigrationCommand {
   readonly run: string;
@@ -51,9 +53,9 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
     annotations: { [ANNOTATIONS.template]: set },
     ...(owner === undefined ? {} : { owner }),
   };
-  const container = {
+  const container: Container = {
     name: 'migrate',
-    image: service.image,
+    ...defined({ image: service.image }),
     command: ['/bin/sh', '-c', run],
     env: environment(app, service),
     resources: resources(service.resources, USUAL_RESOURCES),
@@ -62,7 +64,7 @@ export function commandJob({ app, command, namespace, owner }: CommandJobInput):
   };
   return manifest('batch/v1 Job', namesOf(app.name).migration(set), about, {
     spec: {
-      ...jobSpec({ app, labels, tries: TRIES, pod: { containers: [container] } }),
+      ...jobSpec(app, { ...onePodAtATime(TRIES), labels, pod: { containers: [container] } }),
       ...(timeout === undefined ? {} : { activeDeadlineSeconds: seconds(timeout) }),
     },
   });

@@ -1,20 +1,23 @@
 /** What a database with several servers has beside what a single one has. Pure. */
+import type { StatefulSetSpec } from 'kubernetes-types/apps/v1.js';
+import type { Affinity, Container, ContainerPort, EnvVar } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { MemberSettings } from '../../../database/agent/agent-settings.ts';
 import type { Lease } from '../../../database/replication/lease.ts';
-import { manifest, type About, type Manifest } from './manifest.ts';
+import { manifest, serviceAccountObjects, type About, type Manifest } from './manifest.ts';
 import { databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
-import { httpProbe } from './pod-parts.ts';
+import type { PodOptions } from './pod.ts';
+import { httpProbe, podFieldVariable } from './pod-parts.ts';
 
 /** Laid over what a single server has. */
 export interface MembersDifference {
   /** Of the StatefulSet. */
-  readonly set: object;
-  readonly pod: object;
-  readonly env: readonly object[];
-  readonly ports: readonly object[];
-  readonly probes: object;
+  readonly set: Pick<StatefulSetSpec, 'updateStrategy'>;
+  readonly pod: Pick<PodOptions, 'serviceAccountName' | 'affinity'>;
+  readonly env: readonly EnvVar[];
+  readonly ports: readonly ContainerPort[];
+  readonly probes: Pick<Container, 'startupProbe'>;
 }
 
 /** How long an agent may take until it answers; s. */
@@ -33,16 +36,11 @@ export function membersOf(app: App): MembersDifference | undefined {
     // Whatever the topology: servers that become a Galera cluster, or have been one, are both for a while.
     group: { groupPort: PORTS.group, transferPort: PORTS.transfer },
   }));
-  const field = (name: string, fieldPath: string): object => ({
-    name,
-    valueFrom: { fieldRef: { fieldPath } },
-  });
   return {
     // One after the other, the primary last: the controller says when.
     set: { updateStrategy: { type: 'OnDelete' } },
     pod: {
       serviceAccountName: database,
-      automountServiceAccountToken: true,
       affinity: apart(selectorOf(app.name, 'database')),
     },
     env: [
@@ -56,9 +54,9 @@ export function membersOf(app: App): MembersDifference | undefined {
       ...(failoverTimeout === undefined
         ? []
         : [{ name: 'HOLDFAST_FAILOVER_TIMEOUT', value: `${failoverTimeout}ms` }]),
-      field('HOLDFAST_MEMBER', 'metadata.name'),
-      field('POD_IP', 'status.podIP'),
-      field('HOLDFAST_NODE', 'spec.nodeName'),
+      podFieldVariable('HOLDFAST_MEMBER', 'metadata.name'),
+      podFieldVariable('POD_IP', 'status.podIP'),
+      podFieldVariable('HOLDFAST_NODE', 'spec.nodeName'),
     ],
     ports: [
       { name: 'member', containerPort: PORTS.member, protocol: 'TCP' },
@@ -85,21 +83,14 @@ export function memberObjects(app: App, about: About, deleteData: boolean): Mani
   return [
     // The members write into it themselves.
     manifest('v1 ConfigMap', name, deleteData ? about : kept, {}),
-    manifest('v1 ServiceAccount', name, about, { automountServiceAccountToken: false }),
-    manifest('rbac.authorization.k8s.io/v1 Role', name, about, {
-      rules: [
-        {
-          apiGroups: [''],
-          resources: ['configmaps'],
-          resourceNames: [name],
-          verbs: ['list', 'watch', 'patch'],
-        },
-      ],
-    }),
-    manifest('rbac.authorization.k8s.io/v1 RoleBinding', name, about, {
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
-      subjects: [{ kind: 'ServiceAccount', name, namespace: about.namespace }],
-    }),
+    ...serviceAccountObjects(name, about, [
+      {
+        apiGroups: [''],
+        resources: ['configmaps'],
+        resourceNames: [name],
+        verbs: ['list', 'watch', 'patch'],
+      },
+    ]),
   ];
 }
 
@@ -123,7 +114,7 @@ export function memberBudget(app: App, about: About, lease: Lease | undefined): 
  * Each on a node of its own, where there are so many, and in another zone. Not by topologySpreadConstraints: those that only
  * wish do nothing on nodes without a label for the zone.
  */
-function apart(matchLabels: Record<string, string>): object {
+function apart(matchLabels: Record<string, string>): Affinity {
   const places = { 'kubernetes.io/hostname': 100, 'topology.kubernetes.io/zone': 50 };
   return {
     podAntiAffinity: {

@@ -1,20 +1,12 @@
 /** The objects of the application's own MariaDB: a StatefulSet, with a pod and a volume for each server. Pure. */
+import type { PersistentVolumeClaim, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, OwnDatabase } from '../../../app/model.ts';
 import type { Lease } from '../../../database/replication/lease.ts';
 import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
 import { memberBudget, memberObjects, membersOf, type MembersDifference } from './database-members.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
-import {
-  binarySize,
-  HOLDFAST_USER,
-  httpProbe,
-  OWN_SECURITY,
-  POD_SECURITY,
-  pullSecrets,
-  resources,
-  tolerations,
-  type Images,
-} from './pod-parts.ts';
+import { podSpec } from './pod.ts';
+import { binarySize, HOLDFAST_USER, httpProbe, OWN_SECURITY, resources, type Images } from './pod-parts.ts';
 
 export interface DatabaseInput {
   readonly app: App;
@@ -118,18 +110,11 @@ function databasePod(
   { app, images }: DatabaseInput,
   database: OwnDatabase,
   members: MembersDifference | undefined,
-): object {
-  return {
-    automountServiceAccountToken: false,
-    enableServiceLinks: false,
-    ...pullSecrets(app),
+): PodSpec {
+  return podSpec(app, {
     terminationGracePeriodSeconds: SHUTDOWN,
-    tolerations: tolerations(LEAVE_DEAD_NODE),
-    securityContext: {
-      ...POD_SECURITY,
-      fsGroup: HOLDFAST_USER,
-      fsGroupChangePolicy: 'OnRootMismatch',
-    },
+    deadNodeSeconds: LEAVE_DEAD_NODE,
+    volumeOwner: { fsGroup: HOLDFAST_USER, fsGroupChangePolicy: 'OnRootMismatch' },
     containers: [
       {
         name: 'database',
@@ -189,11 +174,12 @@ function databasePod(
       { name: 'run', emptyDir: { medium: 'Memory' } },
     ],
     ...members?.pod,
-  };
+    trailingKeys: ['serviceAccountName', 'affinity'],
+  });
 }
 
 /** Of several servers with the certificate that they share. */
-function accountsVolume(app: App, areSeveral: boolean): object {
+function accountsVolume(app: App, areSeveral: boolean): Omit<Volume, 'name'> {
   const defaultMode = 0o440;
   const secretName = accountsSecret(app);
   if (!areSeveral) return { secret: { secretName, defaultMode } };
@@ -201,7 +187,7 @@ function accountsVolume(app: App, areSeveral: boolean): object {
   return { projected: { defaultMode, sources: names.map((name) => ({ secret: { name } })) } };
 }
 
-function volumeClaim(app: string, { storage, storageClass }: OwnDatabase): object {
+function volumeClaim(app: string, { storage, storageClass }: OwnDatabase): PersistentVolumeClaim {
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FULL } from '../../../../test/simulation/rendered.ts';
+import { appFromData } from '../../../app/parse.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { databaseTrial } from './database-trial.ts';
@@ -22,7 +24,7 @@ function set(image: string, cpu: string, memory: string): KubeObject {
 
 const live = set('holdfast-database:1', '100m', '384Mi');
 const trialOf = (wanted: KubeObject): object | undefined =>
-  databaseTrial('shop', { wanted, live }, { namespace: 'shop' });
+  databaseTrial(appFromData(FULL), { wanted, live }, { namespace: 'shop' });
 const containerOf = (job: object | undefined): unknown =>
   valueAt(job, 'spec', 'template', 'spec', 'containers', '0');
 

@@ -2,12 +2,16 @@
  * Whether the database could be started as it is wanted, tried beside the server that runs: a Job with the new image that takes
  * what the new server takes more than the old one, on the same node. A server that runs is not ended for one that can't start. Pure.
  */
+import type { Container } from 'kubernetes-types/core/v1.js';
+import type { App } from '../../../app/model.ts';
+import { defined } from '../../../base/defined.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { quantity } from '../../../kube/quantity.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf, selectorOf } from './names.ts';
-import { binarySize, HOLDFAST_USER, milliCores, OWN_SECURITY, POD_SECURITY } from './pod-parts.ts';
+import { jobSpec } from './pod.ts';
+import { binarySize, HOLDFAST_USER, milliCores, OWN_SECURITY } from './pod-parts.ts';
 
 /** The name of the trial's part, by which its objects are labelled. */
 export const TRIAL = 'database-trial';
@@ -23,69 +27,49 @@ interface Needs {
 
 /** Undefined when the server that runs has the image already, and as much as is wanted. */
 export function databaseTrial(
-  app: string,
+  app: App,
   { wanted, live }: { readonly wanted: KubeObject; readonly live: KubeObject },
   about: Omit<About, 'labels'>,
 ): Manifest | undefined {
   const [next, now] = [needsOf(wanted), needsOf(live)];
   const more = { cpu: Math.max(0, next.cpu - now.cpu), memory: Math.max(0, next.memory - now.memory) };
   if (next.image === now.image && more.cpu === 0 && more.memory === 0) return undefined;
-  const labels = labelsOf(app, TRIAL);
-  const name = namesOf(app).trial(digest([next, more]));
+  const labels = labelsOf(app.name, TRIAL);
+  const name = namesOf(app.name).trial(digest([next, more]));
   const onSameNode = {
-    labelSelector: { matchLabels: selectorOf(app, 'database') },
+    labelSelector: { matchLabels: selectorOf(app.name, 'database') },
     topologyKey: 'kubernetes.io/hostname',
   };
-  return manifest(
-    'batch/v1 Job',
-    name,
-    { ...about, labels },
-    {
-      spec: {
-        backoffLimit: 3,
-        ttlSecondsAfterFinished: KEPT,
-        template: {
-          metadata: { labels },
-          spec: {
-            restartPolicy: 'Never',
-            automountServiceAccountToken: false,
-            enableServiceLinks: false,
-            imagePullSecrets: valueAt(wanted, 'spec', 'template', 'spec', 'imagePullSecrets'),
-            securityContext: { ...POD_SECURITY, fsGroup: HOLDFAST_USER },
-            affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [onSameNode] } },
-            containers: [
-              {
-                name: 'trial',
-                image: next.image,
-                imagePullPolicy: valueAt(containerOf(wanted), 'imagePullPolicy'),
-                args: ['--version'],
-                resources: { requests: { cpu: milliCores(more.cpu), memory: binarySize(more.memory) } },
-                securityContext: OWN_SECURITY,
-              },
-            ],
-          },
-        },
-      },
+  const container: Container = {
+    name: 'trial',
+    image: next.image,
+    ...defined({ imagePullPolicy: containerOf(wanted)?.imagePullPolicy }),
+    args: ['--version'],
+    resources: { requests: { cpu: milliCores(more.cpu), memory: binarySize(more.memory) } },
+    securityContext: OWN_SECURITY,
+  };
+  const spec = jobSpec(app, {
+    backoffLimit: 3,
+    ttlSecondsAfterFinished: KEPT,
+    labels,
+    pod: {
+      deadNodeSeconds: 'cluster-default',
+      volumeOwner: { fsGroup: HOLDFAST_USER },
+      affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [onSameNode] } },
+      containers: [container],
+      trailingKeys: ['affinity', 'containers'],
     },
-  );
+  });
+  return manifest('batch/v1 Job', name, { ...about, labels }, { spec });
 }
 
-function containerOf(set: KubeObject): unknown {
-  const containers = valueAt(set, 'spec', 'template', 'spec', 'containers');
-  return Array.isArray(containers) ? (containers as readonly unknown[])[0] : undefined;
+/** Returns the first container of a StatefulSet's pod template. */
+export function containerOf(set: KubeObject): Container | undefined {
+  return (valueAt(set, 'spec', 'template', 'spec', 'containers') as readonly Container[] | undefined)?.[0];
 }
 
 function needsOf(set: KubeObject): Needs {
-  const container = containerOf(set);
-  const requested = (what: string): string => textAt(container, 'resources', 'requests', what);
-  return {
-    image: textAt(container, 'image'),
-    cpu: Math.round(1000 * (quantity(requested('cpu')) ?? 0)),
-    memory: quantity(requested('memory')) ?? 0,
-  };
-}
-
-function textAt(value: unknown, ...path: readonly string[]): string {
-  const found = valueAt(value, ...path);
-  return typeof found === 'string' ? found : '';
+  const { image = '', resources } = containerOf(set) ?? {};
+  const { cpu = '', memory = '' } = resources?.requests ?? {};
+  return { image, cpu: Math.round(1000 * (quantity(cpu) ?? 0)), memory: quantity(memory) ?? 0 };
 }

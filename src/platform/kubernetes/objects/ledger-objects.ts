@@ -1,17 +1,16 @@
 /** The objects of an application's ledger: two processes, of which one numbers entries, and what both need. Pure. */
+import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
-import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
-import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import {
-  httpProbe,
-  OWN_SECURITY,
-  ownResources,
-  POD_SECURITY,
-  pullSecrets,
-  spread,
-  tolerations,
-  type Images,
-} from './pod-parts.ts';
+  disruptionBudget,
+  manifest,
+  serviceAccountObjects,
+  type About,
+  type WantedObject,
+} from './manifest.ts';
+import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
+import { podSpec } from './pod.ts';
+import { httpProbe, podFieldVariable, OWN_SECURITY, ownResources, spread, type Images } from './pod-parts.ts';
 import { databaseUrl, everyAddress, MIGRATOR_KEY } from './service-environment.ts';
 
 export interface LedgerInput {
@@ -53,7 +52,9 @@ export function ledgerObjects({
   const objects = [
     // The processes write the last checkpoint of each log here. It stays as long as the data and the key do.
     manifest('v1 ConfigMap', name, deleteData === true ? about : { namespace, labels: about.labels }, {}),
-    ...rights(name, about),
+    ...serviceAccountObjects(name, about, [
+      { apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs: ['list', 'patch'] },
+    ]),
     manifest('apps/v1 Deployment', name, about, {
       spec: {
         replicas: PROCESSES,
@@ -69,48 +70,17 @@ export function ledgerObjects({
     manifest('v1 Service', name, about, {
       spec: { selector, ports: [{ name: 'http', port: 80, protocol: 'TCP', targetPort: 'http' }] },
     }),
-    manifest('policy/v1 PodDisruptionBudget', name, about, {
-      spec: {
-        maxUnavailable: 1,
-        selector: { matchLabels: selector },
-        unhealthyPodEvictionPolicy: 'AlwaysAllow',
-      },
-    }),
+    disruptionBudget(name, about, selector),
   ];
   return objects.map((object) => ({ phase: 'database', part: 'ledger', manifest: object }));
 }
 
-/** It may read and change its one ConfigMap. */
-function rights(name: string, about: About): Manifest[] {
-  return [
-    manifest('v1 ServiceAccount', name, about, { automountServiceAccountToken: false }),
-    manifest('rbac.authorization.k8s.io/v1 Role', name, about, {
-      rules: [
-        { apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs: ['list', 'patch'] },
-      ],
-    }),
-    manifest('rbac.authorization.k8s.io/v1 RoleBinding', name, about, {
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
-      subjects: [{ kind: 'ServiceAccount', name, namespace: about.namespace }],
-    }),
-  ];
-}
-
-function pod(app: App, images: Images, host: string, lacksZones: boolean | undefined): object {
+function pod(app: App, images: Images, host: string, lacksZones: boolean | undefined): PodSpec {
   const name = namesOf(app.name).ledger;
-  const field = (variable: string, fieldPath: string): object => ({
-    name: variable,
-    valueFrom: { fieldRef: { fieldPath } },
-  });
-  return {
+  return podSpec(app, {
     serviceAccountName: name,
-    automountServiceAccountToken: true,
-    enableServiceLinks: false,
-    ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
-    tolerations: tolerations(),
     topologySpreadConstraints: spread(selectorOf(app.name, 'ledger'), lacksZones),
-    securityContext: POD_SECURITY,
     containers: [
       {
         name: 'ledger',
@@ -121,8 +91,8 @@ function pod(app: App, images: Images, host: string, lacksZones: boolean | undef
           databaseUrl(app, MIGRATOR_KEY),
           { name: 'PORT', value: String(PORTS.ledger) },
           { name: 'HOST', value: host },
-          field('INSTANCE', 'metadata.name'),
-          field('POD_IP', 'status.podIP'),
+          podFieldVariable('INSTANCE', 'metadata.name'),
+          podFieldVariable('POD_IP', 'status.podIP'),
           { name: 'HOLDFAST_LEDGER_APP', value: app.name },
           { name: 'HOLDFAST_LEDGER_TOKEN_FILE', value: `${SECRETS}/token` },
           { name: 'HOLDFAST_LEDGER_KEY_FILE', value: `${SECRETS}/key` },
@@ -147,5 +117,5 @@ function pod(app: App, images: Images, host: string, lacksZones: boolean | undef
       { name: 'secrets', secret: { secretName: name, defaultMode: 0o444 } },
       { name: 'scratch', emptyDir: {} },
     ],
-  };
+  });
 }

@@ -1,9 +1,11 @@
 /** The Job in whose pod users are played, for `capacity` and `drill`, and the Secret with what it has to know. Pure. */
+import type { Affinity } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
 import { manifest, type About, type Manifest } from './manifest.ts';
 import { APP_LABEL, labelsOf, PORTS } from './names.ts';
-import { OWN_SECURITY, ownResources, POD_SECURITY, pullSecrets } from './pod-parts.ts';
+import { jobSpec, type PodOptions } from './pod.ts';
+import { OWN_SECURITY, ownResources } from './pod-parts.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 
 /** Where the pod finds the files of the Secret. */
@@ -35,12 +37,14 @@ export function loadJob(input: LoadJobInput): Manifest {
     name,
     { namespace, owner, labels },
     {
-      spec: {
+      spec: jobSpec(app, {
         backoffLimit: 0,
         activeDeadlineSeconds: LONGEST,
         ttlSecondsAfterFinished: KEPT,
-        template: { metadata: { labels, annotations: STAYS }, spec: loadPod(input) },
-      },
+        labels,
+        annotations: STAYS,
+        pod: loadPod(input),
+      }),
     },
   );
 }
@@ -49,7 +53,7 @@ export function loadJob(input: LoadJobInput): Manifest {
 export function loadSecret(
   job: About['owner'],
   { app, namespace, name }: LoadJobInput,
-  files: object,
+  files: Readonly<Record<string, string>>,
 ): Manifest {
   const about = { namespace, labels: labelsOf(app.name, 'load'), ...(job && { owner: job }) };
   return manifest('v1 Secret', name, about, { stringData: files, immutable: true });
@@ -57,15 +61,11 @@ export function loadSecret(
 
 const STAYS = { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false' };
 
-function loadPod({ app, name, image, pullPolicy }: LoadJobInput): object {
+function loadPod({ app, name, image, pullPolicy }: LoadJobInput): PodOptions {
   return {
-    restartPolicy: 'Never',
-    automountServiceAccountToken: false,
-    enableServiceLinks: false,
-    ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
     affinity: besideNobodyOf(app),
-    securityContext: POD_SECURITY,
+    deadNodeSeconds: 'cluster-default',
     containers: [
       {
         name: 'load',
@@ -94,7 +94,7 @@ function loadPod({ app, name, image, pullPolicy }: LoadJobInput): object {
 }
 
 /** Users do not take processors from the application, where there is a node without it. */
-function besideNobodyOf({ name }: App): object {
+function besideNobodyOf({ name }: App): Affinity {
   const podAffinityTerm = {
     topologyKey: 'kubernetes.io/hostname',
     labelSelector: { matchLabels: { [APP_LABEL]: name } },

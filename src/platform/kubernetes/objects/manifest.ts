@@ -1,5 +1,12 @@
 /** Objects as they are sent to the API server, and digests of what they are made from. Pure. */
-import { hash } from 'node:crypto';
+import type { Deployment, StatefulSet } from 'kubernetes-types/apps/v1.js';
+import type { HorizontalPodAutoscaler } from 'kubernetes-types/autoscaling/v2.js';
+import type { Job } from 'kubernetes-types/batch/v1.js';
+import type { ConfigMap, Secret, Service, ServiceAccount } from 'kubernetes-types/core/v1.js';
+import type { Ingress } from 'kubernetes-types/networking/v1.js';
+import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.js';
+import type { PolicyRule, Role, RoleBinding } from 'kubernetes-types/rbac/v1.js';
+import { shortDigest } from '../../../base/digest.ts';
 import type { KubeObject, OwnerReference } from '../../../kube/kube-object.ts';
 
 /** An object with whatever its kind has beside the metadata. */
@@ -24,8 +31,29 @@ export interface About {
   readonly annotations?: Record<string, string>;
 }
 
-/** @param kind such as `apps/v1 Deployment` */
-export function manifest(kind: string, name: string, about: About, content: object): Manifest {
+/** The kinds that Holdfast writes, by `apiVersion` and `kind`. */
+interface ManifestKinds {
+  'v1 ConfigMap': ConfigMap;
+  'v1 Secret': Secret;
+  'v1 Service': Service;
+  'v1 ServiceAccount': ServiceAccount;
+  'apps/v1 Deployment': Deployment;
+  'apps/v1 StatefulSet': StatefulSet;
+  'autoscaling/v2 HorizontalPodAutoscaler': HorizontalPodAutoscaler;
+  'batch/v1 Job': Job;
+  'networking.k8s.io/v1 Ingress': Ingress;
+  'policy/v1 PodDisruptionBudget': PodDisruptionBudget;
+  'rbac.authorization.k8s.io/v1 Role': Role;
+  'rbac.authorization.k8s.io/v1 RoleBinding': RoleBinding;
+}
+
+/** Builds an object. `content` is checked against the API type of `kind`. */
+export function manifest<Kind extends keyof ManifestKinds>(
+  kind: Kind,
+  name: string,
+  about: About,
+  content: Omit<ManifestKinds[Kind], 'apiVersion' | 'kind' | 'metadata' | 'status'>,
+): Manifest {
   const [apiVersion = '', kindName = ''] = kind.split(' ');
   const { namespace, owner, labels, annotations } = about;
   return {
@@ -42,9 +70,28 @@ export function manifest(kind: string, name: string, about: About, content: obje
   };
 }
 
+/** Returns a ServiceAccount, a Role with `rules`, and the RoleBinding between them. All three are called `name`. */
+export function serviceAccountObjects(name: string, about: About, rules: PolicyRule[]): Manifest[] {
+  return [
+    manifest('v1 ServiceAccount', name, about, { automountServiceAccountToken: false }),
+    manifest('rbac.authorization.k8s.io/v1 Role', name, about, { rules }),
+    manifest('rbac.authorization.k8s.io/v1 RoleBinding', name, about, {
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name },
+      subjects: [{ kind: 'ServiceAccount', name, namespace: about.namespace }],
+    }),
+  ];
+}
+
+/** Returns a PodDisruptionBudget that allows one eviction at a time. Unhealthy pods can always be evicted. */
+export function disruptionBudget(name: string, about: About, matchLabels: Record<string, string>): Manifest {
+  return manifest('policy/v1 PodDisruptionBudget', name, about, {
+    spec: { maxUnavailable: 1, selector: { matchLabels }, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
+  });
+}
+
 /** 16 hex characters of a value's content; the order of keys is part of it. */
 export function digest(value: unknown): string {
-  return hash('sha256', JSON.stringify(value)).slice(0, 16);
+  return shortDigest(JSON.stringify(value));
 }
 
 /** The mark that an object goes when `owner` goes. */

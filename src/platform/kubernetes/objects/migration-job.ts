@@ -4,8 +4,8 @@ import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { migrationFiles, migratorContainer, SCRATCH_VOLUME, type MigrationFiles } from './added-parts.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf } from './names.ts';
-import { jobSpec } from './job-spec.ts';
-import { HOLDFAST_USER, ownResources, POD_SECURITY, type Images } from './pod-parts.ts';
+import { jobSpec, onePodAtATime } from './pod.ts';
+import { HOLDFAST_USER, ownResources, type Images } from './pod-parts.ts';
 import { migratorEnvironment } from './service-environment.ts';
 
 export interface JobInput {
@@ -64,19 +64,15 @@ export function migrationJob(input: JobInput): Manifest {
   const names = namesOf(app.name);
   const name = extent === 'contract' ? names.contract(set) : names.migration(set);
   return manifest('batch/v1 Job', name, about, {
-    spec: jobSpec({
-      app,
+    spec: jobSpec(app, {
+      ...onePodAtATime(TRIES, {
+        action: 'FailJob',
+        onExitCodes: { containerName: 'migrate', operator: 'In', values: [NEEDS_A_HUMAN] },
+      }),
       labels,
-      tries: TRIES,
-      final: [
-        {
-          action: 'FailJob',
-          onExitCodes: { containerName: 'migrate', operator: 'In', values: [NEEDS_A_HUMAN] },
-        },
-      ],
       pod: {
-        securityContext: { ...POD_SECURITY, fsGroup: HOLDFAST_USER },
-        ...(source.initContainers.length === 0 ? {} : { initContainers: source.initContainers }),
+        volumeOwner: { fsGroup: HOLDFAST_USER },
+        initContainers: source.initContainers,
         containers: [
           {
             ...migratorContainer('migrate', argumentsOf(extent), images, migratorEnvironment(app)),

@@ -1,25 +1,30 @@
 /** The pieces that pods of every kind share. They pass the restricted Pod Security Standard. */
-import type { App, Resources } from '../../../app/model.ts';
+import type {
+  EnvVar,
+  Probe,
+  ResourceRequirements,
+  SecurityContext,
+  TopologySpreadConstraint,
+} from 'kubernetes-types/core/v1.js';
+import type { Resources } from '../../../app/model.ts';
 import { ZONE_LABEL } from './names.ts';
 
 /** The user that Holdfast's own images run as, and the group that owns their volumes. */
 export const HOLDFAST_USER = 10_001;
 
-export const POD_SECURITY = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } } as const;
-
-export const CONTAINER_SECURITY = {
+export const CONTAINER_SECURITY: SecurityContext = {
   allowPrivilegeEscalation: false,
   capabilities: { drop: ['ALL'] },
-} as const;
+};
 
 /** For containers of Holdfast's own, which write into volumes only. */
-export const OWN_SECURITY = {
+export const OWN_SECURITY: SecurityContext = {
   ...CONTAINER_SECURITY,
   readOnlyRootFilesystem: true,
   runAsNonRoot: true,
   runAsUser: HOLDFAST_USER,
   runAsGroup: HOLDFAST_USER,
-} as const;
+};
 
 /** What Holdfast's images are called on this cluster. */
 export interface Images {
@@ -31,31 +36,16 @@ export interface Images {
 /** Volumes that an autoscaler of nodes may throw away with the pod; without a word it would keep the node for them. */
 export const LOCAL_VOLUMES = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes';
 
-/** Without any the field is left out: it would make pods of older versions differ. */
-export function pullSecrets({ imagePullSecrets }: Pick<App, 'imagePullSecrets'>): object {
-  if (imagePullSecrets.length === 0) return {};
-  return { imagePullSecrets: imagePullSecrets.map((name) => ({ name })) };
-}
-
-/** How long a pod stays on a node that does not answer, counted from when Kubernetes has noticed; s. */
-const LEAVE_DEAD_NODE = 5;
-
-export function tolerations(seconds = LEAVE_DEAD_NODE): object[] {
-  return ['not-ready', 'unreachable'].map((what) => ({
-    key: `node.kubernetes.io/${what}`,
-    operator: 'Exists',
-    effect: 'NoExecute',
-    tolerationSeconds: seconds,
-  }));
-}
-
 /**
  * Prefers different nodes and zones for the pods of one part. Each revision counts by itself, so that old pods don't skew a release.
  * It is no requirement, because a full node would then keep pods pending. It is no anti-affinity, for which GKE Autopilot demands
  * larger CPU requests.
  * @param lacksZones The scheduler skips all preferences on a node that lacks the label of any of them, so the zone is left out then.
  */
-export function spread(labels: Record<string, string>, lacksZones: boolean | undefined): object[] {
+export function spread(
+  labels: Record<string, string>,
+  lacksZones: boolean | undefined,
+): TopologySpreadConstraint[] {
   const keys = [...(lacksZones === true ? [] : [ZONE_LABEL]), 'kubernetes.io/hostname'];
   return keys.map((topologyKey) => ({
     maxSkew: 1,
@@ -67,7 +57,7 @@ export function spread(labels: Record<string, string>, lacksZones: boolean | und
 }
 
 /** Requests, and for memory a limit: a CPU that is free may be used. */
-export function resources(wanted: Resources | undefined, usual: Required<Resources>): object {
+export function resources(wanted: Resources | undefined, usual: Required<Resources>): ResourceRequirements {
   const { cpu = usual.cpu, memory = usual.memory } = wanted ?? {};
   return {
     requests: { cpu: milliCores(cpu), memory: binarySize(memory) },
@@ -76,7 +66,7 @@ export function resources(wanted: Resources | undefined, usual: Required<Resourc
 }
 
 /** What a part of Holdfast itself needs, with a bound on its memory. */
-export function ownResources(cpu: number, memory: number, limit: number): object {
+export function ownResources(cpu: number, memory: number, limit: number): ResourceRequirements {
   return {
     requests: { cpu: milliCores(cpu), memory: binarySize(memory) },
     limits: { memory: binarySize(limit) },
@@ -103,11 +93,16 @@ export function seconds(ms: number): number {
   return Math.ceil(ms / 1000);
 }
 
-export const httpProbe = (
+export function httpProbe(
   path: string,
   port: string | number,
   headers: Readonly<Record<string, string>> = {},
-): object => {
+): Probe {
   const httpHeaders = Object.entries(headers).map(([name, value]) => ({ name, value }));
   return { httpGet: { path, port, scheme: 'HTTP', ...(httpHeaders.length === 0 ? {} : { httpHeaders }) } };
-};
+}
+
+/** Returns a variable that takes its value from a field of the pod, such as `status.podIP`. */
+export function podFieldVariable(name: string, fieldPath: string): EnvVar {
+  return { name, valueFrom: { fieldRef: { fieldPath } } };
+}

@@ -1,20 +1,27 @@
 /** The objects of an application's routers: HAProxy with its driver, two or more. Pure. */
+import type { PodSpec, ServicePort } from 'kubernetes-types/core/v1.js';
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { PublishedStructure } from '../../../routing/router/published-structure.ts';
-import { manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
+import {
+  disruptionBudget,
+  manifest,
+  serviceAccountObjects,
+  type About,
+  type Manifest,
+  type WantedObject,
+} from './manifest.ts';
 import { labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
+import { podSpec } from './pod.ts';
 import {
   httpProbe,
+  podFieldVariable,
   OWN_SECURITY,
   ownResources,
-  POD_SECURITY,
   resources,
   spread,
-  tolerations,
   type Images,
   LOCAL_VOLUMES,
-  pullSecrets,
 } from './pod-parts.ts';
 
 export interface RouterInput {
@@ -43,13 +50,7 @@ export function routerObjects(input: RouterInput): WantedObject[] {
     ...rights(app, about),
     deployment(input, about),
     ...services(app, about),
-    manifest('policy/v1 PodDisruptionBudget', namesOf(app.name).router, about, {
-      spec: {
-        maxUnavailable: 1,
-        selector: { matchLabels: selectorOf(app.name, 'router') },
-        unhealthyPodEvictionPolicy: 'AlwaysAllow',
-      },
-    }),
+    disruptionBudget(namesOf(app.name).router, about, selectorOf(app.name, 'router')),
     ...ingress(app, about),
   ];
   return objects.map((object) => ({ phase: 'routes', part: 'router', manifest: object }));
@@ -78,23 +79,15 @@ function rights(app: App, about: About): Manifest[] {
     tls === undefined
       ? []
       : [{ apiGroups: [''], resources: ['secrets'], resourceNames: [tls.secret], verbs }];
-  return [
-    manifest('v1 ServiceAccount', names.router, about, { automountServiceAccountToken: false }),
-    manifest('rbac.authorization.k8s.io/v1 Role', names.router, about, {
-      rules: [
-        { apiGroups: [''], resources: ['configmaps'], resourceNames: [names.routing, ...tables], verbs },
-        ...certificate,
-        { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs },
-      ],
-    }),
-    manifest('rbac.authorization.k8s.io/v1 RoleBinding', names.router, about, {
-      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: names.router },
-      subjects: [{ kind: 'ServiceAccount', name: names.router, namespace: about.namespace }],
-    }),
-  ];
+  return serviceAccountObjects(names.router, about, [
+    { apiGroups: [''], resources: ['configmaps'], resourceNames: [names.routing, ...tables], verbs },
+    ...certificate,
+    { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs },
+  ]);
 }
 
-function deployment({ app, images, lacksZones }: RouterInput, about: About): Manifest {
+function deployment(input: RouterInput, about: About): Manifest {
+  const { app } = input;
   const selector = selectorOf(app.name, 'router');
   return manifest('apps/v1 Deployment', namesOf(app.name).router, about, {
     spec: {
@@ -108,27 +101,18 @@ function deployment({ app, images, lacksZones }: RouterInput, about: About): Man
           labels: labelsOf(app.name, 'router'),
           annotations: { [LOCAL_VOLUMES]: 'run,scratch' },
         },
-        spec: routerPod(app, images, spread(selector, lacksZones)),
+        spec: routerPod(input),
       },
     },
   });
 }
 
-function routerPod(app: App, images: Images, topologySpreadConstraints: object[]): object {
+function routerPod({ app, images, lacksZones }: RouterInput): PodSpec {
   const names = namesOf(app.name);
-  const field = (name: string, fieldPath: string): object => ({
-    name,
-    valueFrom: { fieldRef: { fieldPath } },
-  });
-  return {
+  return podSpec(app, {
     serviceAccountName: names.router,
-    automountServiceAccountToken: true,
-    enableServiceLinks: false,
-    ...pullSecrets(app),
     terminationGracePeriodSeconds: GRACE,
-    tolerations: tolerations(),
-    topologySpreadConstraints,
-    securityContext: POD_SECURITY,
+    topologySpreadConstraints: spread(selectorOf(app.name, 'router'), lacksZones),
     containers: [
       {
         name: 'router',
@@ -138,10 +122,10 @@ function routerPod(app: App, images: Images, topologySpreadConstraints: object[]
         env: [
           { name: 'HOLDFAST_APP', value: app.name },
           { name: 'HOLDFAST_TOKEN_FILE', value: '/var/run/holdfast-internal/token' },
-          field('POD_NAME', 'metadata.name'),
-          field('POD_NAMESPACE', 'metadata.namespace'),
-          field('POD_IP', 'status.podIP'),
-          field('POD_IPS', 'status.podIPs'),
+          podFieldVariable('POD_NAME', 'metadata.name'),
+          podFieldVariable('POD_NAMESPACE', 'metadata.namespace'),
+          podFieldVariable('POD_IP', 'status.podIP'),
+          podFieldVariable('POD_IPS', 'status.podIPs'),
         ],
         ports: [
           { name: 'http', containerPort: PORTS.service, protocol: 'TCP' },
@@ -186,21 +170,21 @@ function routerPod(app: App, images: Images, topologySpreadConstraints: object[]
       { name: 'run', emptyDir: {} },
       { name: 'scratch', emptyDir: {} },
     ],
-  };
+  });
 }
 
 /** One for users; one, without an address of its own, by which routers and instances find the routers. */
 function services(app: App, about: About): Manifest[] {
   const names = namesOf(app.name);
   const selector = selectorOf(app.name, 'router');
-  const port = (name: string, number: number, target = name): object => ({
+  const port = (name: string, number: number, target = name): ServicePort => ({
     name,
     port: number,
     protocol: 'TCP',
     targetPort: target,
   });
   const { service, nodePort, tls, annotations, externalTrafficPolicy, ipFamilyPolicy } = app.router;
-  const open = (entry: object, node: number | undefined): object =>
+  const open = (entry: ServicePort, node: number | undefined): ServicePort =>
     node === undefined ? entry : { ...entry, nodePort: node };
   return [
     manifest(

@@ -1,4 +1,5 @@
 /** The environment of a service's containers: values as they are, secrets by reference. Pure. */
+import type { EnvVar } from 'kubernetes-types/core/v1.js';
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import { UserError } from '../../../base/errors.ts';
 import type { App, Service, ValueSource } from '../../../app/model.ts';
@@ -18,15 +19,6 @@ export function readKey(account: string): string {
 
 /** Key of LEDGER_URL in the ledger's Secret. */
 export const LEDGER_URL_KEY = 'url';
-
-/** One variable of a container. */
-export type EnvVar =
-  | { readonly name: string; readonly value: string }
-  | {
-      readonly name: string;
-      readonly valueFrom: { readonly secretKeyRef: { readonly name: string; readonly key: string } };
-    }
-  | { readonly name: string; readonly valueFrom: { readonly fieldRef: { readonly fieldPath: string } } };
 
 /** A value that Holdfast makes once and keeps. */
 export interface GeneratedValue {
@@ -149,12 +141,10 @@ export function generatedValues(app: App): GeneratedValue[] {
 
 /** The Secrets of the user that a service's environment is taken from. */
 export function secretsOf(app: App, service: Service): SecretKey[] {
-  const variables = serviceEnvironment(app, service);
-  return variables.flatMap((v) =>
-    'valueFrom' in v && 'secretKeyRef' in v.valueFrom
-      ? [{ secret: v.valueFrom.secretKeyRef.name, key: v.valueFrom.secretKeyRef.key }]
-      : [],
-  );
+  return serviceEnvironment(app, service).flatMap(({ valueFrom }) => {
+    const { name, key } = valueFrom?.secretKeyRef ?? {};
+    return name === undefined || key === undefined ? [] : [{ secret: name, key }];
+  });
 }
 
 interface Place {

@@ -1,29 +1,32 @@
 /** The objects of one service: Deployment, Service, PodDisruptionBudget, HorizontalPodAutoscaler. Pure. */
+import type { MetricSpec } from 'kubernetes-types/autoscaling/v2.js';
+import type {
+  Container,
+  ContainerPort,
+  EnvVar,
+  LifecycleHandler,
+  PodTemplateSpec,
+  Probe,
+} from 'kubernetes-types/core/v1.js';
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import type { App, Service } from '../../../app/model.ts';
+import { defined } from '../../../base/defined.ts';
 import { END_MARGIN } from '../../../scaling/end-margin.ts';
 import { RELEASED_WITHIN } from './drain-settings.ts';
 import { addedToService, SESSION_TOKEN_MOUNT, type AddedParts } from './added-parts.ts';
 import { leaveTime } from './leave-time.ts';
-import { digest, manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
+import {
+  digest,
+  disruptionBudget,
+  manifest,
+  type About,
+  type Manifest,
+  type WantedObject,
+} from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
-import {
-  CONTAINER_SECURITY,
-  httpProbe,
-  POD_SECURITY,
-  resources,
-  seconds,
-  spread,
-  tolerations,
-  pullSecrets,
-} from './pod-parts.ts';
-import {
-  databaseParts,
-  everyAddress,
-  routerUrl,
-  serviceEnvironment,
-  type EnvVar,
-} from './service-environment.ts';
+import { podSpec } from './pod.ts';
+import { CONTAINER_SECURITY, httpProbe, resources, seconds, spread } from './pod-parts.ts';
+import { databaseParts, everyAddress, routerUrl, serviceEnvironment } from './service-environment.ts';
 
 export interface ServiceInput {
   readonly app: App;
@@ -34,7 +37,7 @@ export interface ServiceInput {
   /** What is added to pods that are made anew. */
   readonly added: AddedParts;
   /** The pod as it was made for this template; kept until the service itself changes. */
-  readonly kept?: object;
+  readonly kept?: PodTemplateSpec;
   /** It has a Deployment. */
   readonly exists: boolean;
   readonly namespace: string;
@@ -80,13 +83,7 @@ export function serviceObjects(input: ServiceInput): WantedObject[] {
   const objects = [
     deployment(input),
     ...(service.isWorker ? [] : [addresses(name, about, selector)]),
-    manifest('policy/v1 PodDisruptionBudget', name, about, {
-      spec: {
-        maxUnavailable: 1,
-        selector: { matchLabels: selector },
-        unhealthyPodEvictionPolicy: 'AlwaysAllow',
-      },
-    }),
+    disruptionBudget(name, about, selector),
     ...(isScaledByLoad(service) ? [autoscaler(input, name, about)] : []),
   ];
   return objects.map((object) => ({ phase: 'services', part: service.name, manifest: object }));
@@ -133,7 +130,7 @@ function deployment(input: ServiceInput): Manifest {
   });
 }
 
-function podTemplate(input: ServiceInput, selector: Record<string, string>): object {
+function podTemplate(input: ServiceInput, selector: Record<string, string>): PodTemplateSpec {
   const { app, service, added } = input;
   const { initContainers, volumes } = addedToService(app, service, added);
   return {
@@ -141,28 +138,28 @@ function podTemplate(input: ServiceInput, selector: Record<string, string>): obj
       labels: labelsOf(app.name, service.name, service.name),
       annotations: { [ANNOTATIONS.template]: templateOf(input) },
     },
-    spec: {
-      ...podSettings(service),
-      ...pullSecrets(app),
+    spec: podSpec(app, {
+      terminationGracePeriodSeconds: gracePeriodSeconds(service),
       topologySpreadConstraints: spread(selector, input.lacksZones),
-      ...(initContainers.length === 0 ? {} : { initContainers }),
+      initContainers,
       containers: [ownContainer(input)],
-      ...(volumes.length === 0 ? {} : { volumes }),
-    },
+      volumes,
+      trailingKeys: [
+        'imagePullSecrets',
+        'topologySpreadConstraints',
+        'initContainers',
+        'containers',
+        'volumes',
+      ],
+    }),
   };
 }
 
-function podSettings(service: Service): object {
+function gracePeriodSeconds(service: Service): number {
   const { stateful, stop, isWorker } = service;
   const unknown = isWorker ? 0 : ROUTERS_HEAR;
   const leave = stateful === undefined ? unknown : seconds(leaveTime(service) + RELEASED_WITHIN);
-  return {
-    automountServiceAccountToken: false,
-    enableServiceLinks: false,
-    terminationGracePeriodSeconds: leave + seconds(stop) + GRACE_MARGIN,
-    tolerations: tolerations(),
-    securityContext: POD_SECURITY,
-  };
+  return leave + seconds(stop) + GRACE_MARGIN;
 }
 
 /** Where it listens is no part of the template: a service gets it with its next change. */
@@ -174,12 +171,12 @@ function environment({ app, service, ipv6 }: ServiceInput): EnvVar[] {
   return [...own, ...databaseParts(app, service), routerUrl(app)];
 }
 
-function ownContainer(input: ServiceInput): object {
+function ownContainer(input: ServiceInput): Container {
   const { service } = input;
   const handsOver = service.stateful?.handoff === true;
   return {
     name: service.name,
-    image: service.image,
+    ...defined({ image: service.image }),
     env: environment(input),
     ...(service.isWorker ? {} : { ports: listeningPorts(handsOver) }),
     ...(handsOver ? { volumeMounts: [SESSION_TOKEN_MOUNT] } : {}),
@@ -191,7 +188,7 @@ function ownContainer(input: ServiceInput): object {
   };
 }
 
-function listeningPorts(handsOver: boolean): object[] {
+function listeningPorts(handsOver: boolean): ContainerPort[] {
   return [
     { name: 'http', containerPort: PORTS.service, protocol: 'TCP' },
     ...(handsOver ? [{ name: 'sessions', containerPort: PORTS.sessions, protocol: 'TCP' }] : []),
@@ -204,10 +201,13 @@ function listeningPorts(handsOver: boolean): object[] {
  * one would cost its users what they have there. One that hangs or never starts has nobody to wait for: it is not
  * given the time that its users would get.
  */
-function probes({ health, stop }: Service): object {
+function probes({
+  health,
+  stop,
+}: Service): Pick<Container, 'startupProbe' | 'readinessProbe' | 'livenessProbe'> {
   const { ready, live, start, timeout, headers } = health;
   const [atFirst, later] = timeout === undefined ? [2, PATIENCE] : [seconds(timeout), seconds(timeout)];
-  const probe = (path: string, period: number, failures: number): object => ({
+  const probe = (path: string, period: number, failures: number): Probe => ({
     ...httpProbe(path, 'http', headers),
     periodSeconds: period,
     failureThreshold: failures,
@@ -223,7 +223,7 @@ function probes({ health, stop }: Service): object {
 }
 
 /** The kubelet waits for this before it tells the instance to end. */
-function leaving({ stateful }: Service): object {
+function leaving({ stateful }: Service): LifecycleHandler {
   return stateful === undefined
     ? { sleep: { seconds: ROUTERS_HEAR } }
     : { httpGet: { path: '/drain', port: PORTS.drain, scheme: 'HTTP' } };
@@ -235,7 +235,7 @@ function autoscaler(
   about: About,
 ): Manifest {
   const { cpu, memory, max } = service.instances;
-  const metric = (resource: string, share: number | undefined): object[] =>
+  const metric = (resource: string, share: number | undefined): MetricSpec[] =>
     share === undefined
       ? []
       : [

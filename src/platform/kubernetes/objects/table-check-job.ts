@@ -1,11 +1,13 @@
 /** The Job that checks the tables of a running database before its servers restart for another topology. Pure. */
+import type { Container } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import type { SeveralServers } from '../../../app/several-servers.ts';
+import { defined } from '../../../base/defined.ts';
 import { TRIAL } from './database-trial.ts';
-import { jobSpec } from './job-spec.ts';
+import { jobSpec, onePodAtATime, type PodOptions } from './pod.ts';
 import { digest, manifest, type About, type Manifest } from './manifest.ts';
 import { labelsOf, namesOf } from './names.ts';
-import { HOLDFAST_USER, OWN_SECURITY, ownResources, POD_SECURITY } from './pod-parts.ts';
+import { HOLDFAST_USER, OWN_SECURITY, ownResources } from './pod-parts.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 
 export interface TableCheck {
@@ -23,21 +25,26 @@ const RESOURCES = ownResources(50, 64 * 1024 ** 2, 256 * 1024 ** 2);
 export function tableCheckJob(check: TableCheck, about: Omit<About, 'labels'>): Manifest {
   const { app, topology, image, imagePullPolicy } = check;
   const labels = labelsOf(app.name, TRIAL);
-  const container = {
+  const container: Container = {
     name: 'check-tables',
     image,
-    imagePullPolicy,
+    ...defined({ imagePullPolicy }),
     args: ['migrate', 'check-tables', '--topology', topology],
     env: [databaseUrl(app, MIGRATOR_KEY)],
     resources: RESOURCES,
     securityContext: OWN_SECURITY,
     terminationMessagePolicy: 'FallbackToLogsOnError',
   };
-  const pod = { securityContext: { ...POD_SECURITY, fsGroup: HOLDFAST_USER }, containers: [container] };
+  const pod: PodOptions = { volumeOwner: { fsGroup: HOLDFAST_USER }, containers: [container] };
   return manifest(
     'batch/v1 Job',
     namesOf(app.name).trial(digest([topology, image])),
     { ...about, labels },
-    { spec: { ...jobSpec({ app, labels, tries: 0, pod }), ttlSecondsAfterFinished: REPEAT_AFTER_SECONDS } },
+    {
+      spec: {
+        ...jobSpec(app, { ...onePodAtATime(0), labels, pod }),
+        ttlSecondsAfterFinished: REPEAT_AFTER_SECONDS,
+      },
+    },
   );
 }

@@ -35,7 +35,7 @@ const OWNER = {
   controller: true,
 };
 
-function owned(kind: string, name: string, over: object = {}): Manifest {
+function owned(kind: Parameters<typeof manifest>[0], name: string, over: object = {}): Manifest {
   const made = manifest(
     kind,
     name,

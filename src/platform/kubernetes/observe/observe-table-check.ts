@@ -2,20 +2,14 @@
 import { defined } from '../../../base/defined.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { App } from '../../../app/model.ts';
-import { valueAt } from '../../../base/raw-value.ts';
 import { topologyOf, type Lease } from '../../../database/replication/lease.ts';
 import type { DatabaseTrial } from '../../observation.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
+import { containerOf } from '../objects/database-trial.ts';
 import type { About, Manifest } from '../objects/manifest.ts';
 import { tableCheckJob } from '../objects/table-check-job.ts';
 import { holds, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
-
-interface Container {
-  readonly image: string;
-  readonly imagePullPolicy?: string;
-  readonly env?: readonly { readonly name: string; readonly value?: string }[];
-}
 
 interface Servers {
   /** The StatefulSet as it is desired, and as it is. */
@@ -31,17 +25,13 @@ export function neededTableCheck(
   about: Omit<About, 'labels'>,
 ): Manifest | undefined {
   const next = containerOf(wanted);
-  if (!hasSeveralServers(app.database) || next === undefined) return undefined;
+  if (!hasSeveralServers(app.database) || next?.image === undefined) return undefined;
   const { topology } = app.database;
   const { env = [] } = containerOf(live) ?? {};
   const variables = new Map(env.map(({ name, value }) => [name, value]));
   const present = [variables.get('HOLDFAST_TOPOLOGY'), lease && topologyOf(lease)];
   if (variables.has('HOLDFAST_MEMBERS') && present.includes(topology)) return undefined;
   return tableCheckJob({ app, topology, image: next.image, imagePullPolicy: next.imagePullPolicy }, about);
-}
-
-function containerOf(set: KubeObject): Container | undefined {
-  return (valueAt(set, 'spec', 'template', 'spec', 'containers') as readonly Container[] | undefined)?.[0];
 }
 
 /** Undefined once it has passed: unlike the replacement of a single server, the change does not wait for other applications. */

@@ -38,7 +38,7 @@ export function trialJob(
   const sets = { wanted: set.manifest, live, lease: leaseOf(view, { namespace, name }) };
   const about = { namespace, ...defined({ owner }) };
   if (hasSeveralServers(wanted.app.database)) return neededTableCheck(wanted.app, sets, about);
-  const job = databaseTrial(name, sets, about);
+  const job = databaseTrial(wanted.app, sets, about);
   // Asked last, since it takes longest.
   return job !== undefined && driftOf(stamped(set).manifest, live) !== undefined ? job : undefined;
 }

@@ -1,0 +1,108 @@
+/**
+ * Builds the spec of every pod that Holdfast creates. A setting for all pods is one line in `podSpec`, and a setting for
+ * one component is one more option in its call. Pure.
+ */
+import type { JobSpec, PodFailurePolicyRule } from 'kubernetes-types/batch/v1.js';
+import type { PodSpec, Toleration } from 'kubernetes-types/core/v1.js';
+import type { App } from '../../../app/model.ts';
+import { defined } from '../../../base/defined.ts';
+
+/** The fields that a caller may set. Each accepts `undefined`, so no caller needs a spread, which would hide a misspelt key. */
+type PodFields = {
+  readonly [Key in Exclude<keyof PodSpec, ManagedField>]?: PodSpec[Key] | undefined;
+};
+
+type ManagedField =
+  | 'automountServiceAccountToken'
+  | 'enableServiceLinks'
+  | 'imagePullSecrets'
+  | 'securityContext';
+
+export interface PodOptions extends PodFields {
+  readonly containers: PodSpec['containers'];
+  /** The group that owns the pod's volumes, and when the kubelet applies it. */
+  readonly volumeOwner?: { readonly fsGroup: number; readonly fsGroupChangePolicy?: 'OnRootMismatch' };
+  /** How long the pod stays on an unreachable node after Kubernetes has noticed, in seconds. `cluster-default` adds no toleration. */
+  readonly deadNodeSeconds?: number | 'cluster-default';
+  /**
+   * Fields that are written last, in this order. The hash annotations cover the order of keys, so a pod that earlier releases
+   * wrote in another order must keep it. A new kind of pod does not need this.
+   */
+  readonly trailingKeys?: readonly (keyof PodSpec)[];
+}
+
+const DEAD_NODE_SECONDS = 5;
+
+/**
+ * Returns a pod spec that passes the restricted Pod Security Standard. Only a pod with a `serviceAccountName` gets an API token.
+ * Undefined fields and empty lists are left out, so an unused option never changes an existing pod.
+ *
+ * @example
+ * podSpec(app, { containers: [container], nodeSelector: { disk: 'ssd' }, volumes: [{ name: 'scratch', emptyDir: {} }] });
+ */
+export function podSpec(app: App, options: PodOptions): PodSpec {
+  const { volumeOwner, deadNodeSeconds = DEAD_NODE_SECONDS, trailingKeys = [], ...fields } = options;
+  const { tolerations = [], initContainers, containers, volumes, ...others } = fields;
+  const spec: PodSpec = {
+    ...defined({ restartPolicy: others.restartPolicy, serviceAccountName: others.serviceAccountName }),
+    automountServiceAccountToken: others.serviceAccountName !== undefined,
+    enableServiceLinks: false,
+    imagePullSecrets: app.imagePullSecrets.map((name) => ({ name })),
+    ...defined({ terminationGracePeriodSeconds: others.terminationGracePeriodSeconds }),
+    tolerations: [...deadNodeTolerations(deadNodeSeconds), ...tolerations],
+    ...defined(others),
+    securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' }, ...volumeOwner },
+    ...defined({ initContainers }),
+    containers,
+    ...defined({ volumes }),
+  };
+  const position = (key: string): number => trailingKeys.indexOf(key as keyof PodSpec);
+  const entries = Object.entries(spec)
+    .filter(([, value]) => !Array.isArray(value) || value.length > 0)
+    .toSorted(([a], [b]) => position(a) - position(b));
+  return Object.fromEntries(entries) as unknown as PodSpec;
+}
+
+function deadNodeTolerations(tolerationSeconds: number | 'cluster-default'): Toleration[] {
+  if (tolerationSeconds === 'cluster-default') return [];
+  return ['not-ready', 'unreachable'].map((taint) => ({
+    key: `node.kubernetes.io/${taint}`,
+    operator: 'Exists',
+    effect: 'NoExecute',
+    tolerationSeconds,
+  }));
+}
+
+export interface JobOptions extends Omit<JobSpec, 'template'> {
+  readonly labels: Record<string, string>;
+  readonly annotations?: Record<string, string>;
+  readonly pod: PodOptions;
+}
+
+/** Returns the spec of a Job. A failed container is not restarted in place: the Job creates a new pod for each retry. */
+export function jobSpec(app: App, { labels, annotations, pod, ...job }: JobOptions): JobSpec {
+  const spec = podSpec(app, { restartPolicy: 'Never', ...pod });
+  return { ...job, template: { metadata: { labels, ...defined({ annotations }) }, spec } };
+}
+
+/**
+ * Returns the settings of a Job that works on the database: the next pod starts only after the previous one has terminated, and an
+ * eviction does not count as a failure.
+ *
+ * @param retries the number of attempts after the first
+ * @param rules further rules, for failures that a retry cannot fix
+ */
+export function onePodAtATime(retries: number, ...rules: PodFailurePolicyRule[]): Omit<JobSpec, 'template'> {
+  return {
+    parallelism: 1,
+    completions: 1,
+    backoffLimit: retries,
+    podReplacementPolicy: 'Failed',
+    podFailurePolicy: {
+      rules: [
+        { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] },
+        ...rules,
+      ],
+    },
+  };
+}
