@@ -3,17 +3,17 @@
  * result holds secrets and is never written or printed.
  */
 import { join } from 'node:path';
-import { getsDatabaseParts } from '../../app/database-variables.ts';
 import { defined } from '../../base/defined.ts';
 import { shortDigest } from '../../base/digest.ts';
 import { UserError } from '../../base/errors.ts';
 import { listeningServices } from '../../app/listening-services.ts';
-import type { App, Service } from '../../app/model.ts';
+import type { App } from '../../app/model.ts';
 import type { MigrationSet } from '../../migration/migration-set.ts';
 import { lastContract } from '../../migration/release-phase.ts';
 import { readMigrations } from '../../migration/source.ts';
 import { ownBuild } from '../../base/own-build.ts';
 import type { Prepared, Standing } from '../platform.ts';
+import { machineRevisionHash } from '../revision-hash.ts';
 import { requireProgram } from '../../base/programs.ts';
 import type { Surroundings } from './environment.ts';
 import type { KeptPorts } from './kept-ports.ts';
@@ -89,7 +89,7 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
   const contract = contractOf(preparation, migrations);
   const templates = resolved.map(({ service, significant }) => [
     service.name,
-    templateOf(service, significant, { restarts: restarts[service.name] ?? 0, contract }),
+    machineRevisionHash(service, significant, { restarts: restarts[service.name] ?? 0, contract }),
   ]);
   // The router reads it when it needs it, since it is renewed: here it is only judged.
   await machineCertificate(around.state, app);
@@ -170,28 +170,6 @@ async function routerPort(
   throw new UserError(
     `${taken}. End that program, or choose another port for the router (${key} in the file; 0 takes any free one).`,
   );
-}
-
-/**
- * Everything an instance is started from; what only bounds or watches it is not part of it. Its program is read from
- * a folder that may have changed since without a trace: a new contract replaces every instance, so that those that
- * were started before it are known.
- */
-function templateOf(
-  service: Service,
-  env: Readonly<Record<string, string>>,
-  revision: { readonly restarts: number; readonly contract: string | undefined },
-): string {
-  const { run, stateful, isWorker } = service;
-  const sorted = Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1));
-  return digest({
-    run,
-    env: sorted,
-    ...revision,
-    stateful: stateful !== undefined,
-    ...defined({ isWorker }),
-    ...(getsDatabaseParts(service) ? {} : { databaseVariables: 'url' }),
-  });
 }
 
 function structureOf(

@@ -8,21 +8,14 @@ import type {
   PodTemplateSpec,
   Probe,
 } from 'kubernetes-types/core/v1.js';
-import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { defined } from '../../../base/defined.ts';
 import { END_MARGIN } from '../../../scaling/end-margin.ts';
+import { kubernetesRevisionHash } from '../../revision-hash.ts';
 import { RELEASED_WITHIN } from './drain-settings.ts';
 import { addedToService, SESSION_TOKEN_MOUNT, type AddedParts } from './added-parts.ts';
 import { leaveTime } from './leave-time.ts';
-import {
-  digest,
-  disruptionBudget,
-  manifest,
-  type About,
-  type Manifest,
-  type WantedObject,
-} from './manifest.ts';
+import { disruptionBudget, manifest, type About, type Manifest, type WantedObject } from './manifest.ts';
 import { ANNOTATIONS, labelsOf, namesOf, PORTS, selectorOf } from './names.ts';
 import { podSpec } from './pod.ts';
 import { CONTAINER_SECURITY, httpProbe, resources, seconds, spread } from './pod-parts.ts';
@@ -63,16 +56,11 @@ const WORKER_STAYS = 1;
 const USUAL_RESOURCES = { cpu: 50, memory: 64 * 1024 ** 2 };
 
 /**
- * What decides whether instances are replaced: all that the service itself says of them. Not how a pod is
- * made from that, so that another version of Holdfast, or another set of migrations, replaces none.
+ * Returns the service's revision hash. It leaves out `ROUTER_URL` and the parts of `DATABASE_URL`, which are derived from other
+ * values: pods that lack them get them with the service's next change.
  */
 export function templateOf({ app, service, revision }: Omit<ServiceInput, 'kept'>): string {
-  const { image, health, resources: needs, stateful, stop } = service;
-  // The address of the routers and the parts of the database's URL say nothing new: they come to a service with its next change.
-  // Of what makes it stateful only the drain time is part of a pod; the rest is the routers' business.
-  const drain = stateful && { drain: stateful.drain };
-  const optOut = getsDatabaseParts(service) ? [] : ['databaseVariables: url'];
-  return digest([image, serviceEnvironment(app, service), health, needs, drain, stop, revision, ...optOut]);
+  return kubernetesRevisionHash(service, serviceEnvironment(app, service), revision);
 }
 
 export function serviceObjects(input: ServiceInput): WantedObject[] {

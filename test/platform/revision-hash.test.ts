@@ -1,0 +1,211 @@
+/**
+ * Changes every key of the real service schema and checks the effect on the revision hash of each platform. A key is classified
+ * if it is in one of the lists in revision-hash.ts or if it changes the hash. No server is started.
+ */
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { appJsonSchema } from '../../src/app/json-schema.ts';
+import type { App, Service } from '../../src/app/model.ts';
+import { appFromData } from '../../src/app/parse.ts';
+import { service as serviceSchema } from '../../src/app/service-schema.ts';
+import { UserError } from '../../src/base/errors.ts';
+import { keysOf, valueAt } from '../../src/base/raw-value.ts';
+import { templates } from '../../src/platform/kubernetes/objects/application-objects.ts';
+import { digest } from '../../src/platform/kubernetes/objects/manifest.ts';
+import { KeptPorts } from '../../src/platform/machine/kept-ports.ts';
+import { openStateFolder } from '../../src/platform/machine/open-state-folder.ts';
+import { prepare } from '../../src/platform/machine/prepared.ts';
+import { ROUTER, type ProcessRecord } from '../../src/platform/machine/process-record.ts';
+import type { ProcessView } from '../../src/platform/machine/process-table.ts';
+import { stateFolder } from '../../src/platform/machine/state-folder.ts';
+import { ENVIRONMENT_KEYS, NO_RESTART_KEYS } from '../../src/platform/revision-hash.ts';
+import { FULL, podTemplates, rendered, surroundings } from '../simulation/rendered.ts';
+
+const folder = await mkdtemp(join(tmpdir(), 'holdfast-test-'));
+after(() => rm(folder, { recursive: true, force: true }));
+const state = stateFolder(folder);
+await openStateFolder(state);
+
+/** A running router keeps its port, so `ROUTER_URL` does not depend on which ports are free. */
+const table = {
+  isRunning: (id) => id === ROUTER,
+  get: () => ({ port: 8080 }) as ProcessRecord,
+  all: () => [],
+} satisfies Partial<ProcessView> as unknown as ProcessView;
+
+const HASH_OF = {
+  kubernetes: async (app: App) => templates(app, surroundings())['web'],
+  machine: async (app: App) => {
+    const around = { state, folder, shell: process.env };
+    const ports = new KeptPorts(join(folder, 'ports.json'), folder);
+    return (await prepare({ app, restarts: {}, around, ports, table })).templates['web'];
+  },
+};
+
+function appWith(web: unknown, rest: object = { database: { topology: 'single' } }): App {
+  const services = { web, other: { run: 'other', image: 'other:1' } };
+  return appFromData({ name: 'shop', services, routes: { '/': 'other', ...routeTo(web) }, ...rest });
+}
+
+function routeTo(web: unknown): object {
+  return valueAt(web, 'port') === 'none' ? {} : { '/web': 'web' };
+}
+
+// The resources are set because `instances.cpu` and `instances.memory` would otherwise imply them.
+const STATELESS = { run: 'serve', image: 'web:1', resources: { cpu: '100m', memory: '64Mi' } };
+const STICKY = { ...STATELESS, stateful: { key: { cookie: 'sid' } } };
+const HANDOFF = { ...STATELESS, stateful: { key: { cookie: 'sid' }, handoff: true } };
+
+/** The values to try for each key. Extend the list if a new key accepts none of them. */
+const SAMPLES = [
+  true,
+  7,
+  '7s',
+  '70%',
+  '700m',
+  '128Mi',
+  '/other',
+  'other',
+  ['other'],
+  { other: 'value' },
+  { OTHER: { value: '1' } },
+];
+
+/** Yields the path of each key that has no fixed keys below it, with the values to try. */
+function* schemaKeys(
+  schema: unknown,
+  path: readonly string[],
+): Generator<[readonly string[], readonly unknown[]]> {
+  const names = keysOf(valueAt(schema, 'properties'));
+  if (names.length === 0) yield [path, (valueAt(schema, 'enum') as unknown[] | undefined) ?? SAMPLES];
+  for (const name of names) yield* schemaKeys(valueAt(schema, 'properties', name), [...path, name]);
+}
+
+function withValue(group: unknown, [key, ...below]: readonly string[], value: unknown): unknown {
+  if (key === undefined) return value;
+  // `stateful.key` takes exactly one source, so a new source replaces the old one.
+  const inner = key === 'key' && below[0] !== 'assign' ? {} : valueAt(group, key);
+  return { ...(group as object), [key]: withValue(inner, below, value) };
+}
+
+/** Returns the application with the first of `values` that is valid at `path` and differs from what `base` has there. */
+function changed(base: object, path: readonly string[], values: readonly unknown[]): App | undefined {
+  for (const value of values.filter((one) => one !== 'all' && one !== valueAt(base, ...path))) {
+    const web = withValue(base, path, value);
+    const parsed = serviceSchema.safeParse(web);
+    if (!parsed.success || digest(parsed.data) === digest(serviceSchema.parse(base))) continue;
+    try {
+      return appWith(web);
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+    }
+  }
+  return undefined;
+}
+
+function isListed(keys: readonly string[], path: readonly string[]): boolean {
+  const inModel = path[0] === 'port' ? 'isWorker' : path.join('.');
+  return keys.some((key) => inModel === key || inModel.startsWith(`${key}.`));
+}
+
+/** The one part of `stateful.key` that is not in the environment. */
+const ROUTER_ONLY = 'stateful.key.assign';
+
+const KEYS = [...schemaKeys(valueAt(appJsonSchema(), 'properties', 'services', 'additionalProperties'), [])];
+
+for (const platform of ['kubernetes', 'machine'] as const) {
+  const hashOf = HASH_OF[platform];
+
+  test(`${platform}: every key of a service changes the hash, unless it is listed as one that must not`, async () => {
+    assert.ok(
+      KEYS.some(([path]) => path.join('.') === 'stateful.key.cookie'),
+      'the walk reaches nested keys',
+    );
+    const bases = [];
+    for (const web of [STATELESS, STICKY, HANDOFF]) bases.push({ web, hash: await hashOf(appWith(web)) });
+    for (const [path, values] of KEYS) {
+      const restarts: boolean[] = [];
+      for (const { web, hash } of bases) {
+        const app = path[0] === 'stateful' && web === STATELESS ? undefined : changed(web, path, values);
+        if (app !== undefined) restarts.push((await hashOf(app)) !== hash);
+      }
+      const key = path.join('.');
+      assert.ok(restarts.length > 0, `${key} accepts none of SAMPLES: add a valid value`);
+      if (isListed([...NO_RESTART_KEYS[platform], ROUTER_ONLY], path))
+        assert.ok(!restarts.includes(true), `${key} must not restart`);
+      else if (isListed(ENVIRONMENT_KEYS[platform], path))
+        assert.ok(restarts.includes(true), `${key} never reaches the environment`);
+      else
+        assert.ok(
+          !restarts.includes(false),
+          `${key} is unclassified: it does not change the hash. Carry it into the model, or add it to NO_RESTART_KEYS`,
+        );
+    }
+  });
+
+  test(`${platform}: without handoff, the session key and the idle time restart nothing`, async () => {
+    const other = { ...STICKY, stateful: { key: { header: 'x-user' }, idle: '1m' } };
+    assert.equal(await hashOf(appWith(other)), await hashOf(appWith(STICKY)));
+  });
+
+  test(`${platform}: a key that is added to the model later changes the hash only when it is set`, async () => {
+    const app = appWith(STICKY);
+    const hashWith = (added: (service: Service) => object): Promise<string | undefined> =>
+      hashOf({ ...app, services: app.services.map((service) => ({ ...service, ...added(service) })) });
+    const before = await hashOf(app);
+    assert.equal(await hashWith(() => ({ later: undefined })), before);
+    const set = await hashWith(() => ({ later: { a: '1', b: '2' } }));
+    assert.notEqual(set, before);
+    assert.notEqual(await hashWith(() => ({ later: { a: '1', b: '3' } })), set);
+    assert.equal(await hashWith(() => ({ later: { b: '2', a: '1' } })), set);
+    assert.notEqual(
+      await hashWith(({ stateful }) => ({ stateful: stateful && { ...stateful, later: 1 } })),
+      before,
+    );
+  });
+}
+
+test('services keep the hashes that version 0.3.0 gave them, so an upgrade restarts nothing', async () => {
+  const worker = {
+    ...STATELESS,
+    port: 'none',
+    databaseVariables: 'url',
+    env: { B: { value: '2' }, A: { value: '1' } },
+  };
+  const probed = {
+    ...STICKY,
+    health: { live: '/live', timeout: '3s' },
+    stop: '20s',
+    databaseVariables: 'all',
+  };
+  const hashes = [];
+  for (const web of [STATELESS, probed, worker]) {
+    const app = appWith(web, {});
+    hashes.push([await HASH_OF.kubernetes(app), await HASH_OF.machine(app)]);
+  }
+  assert.deepEqual(hashes, [
+    ['f4cca7bf672dc2e7', '6c2ef373c66e829e'],
+    ['572c0c9ebd4395e8', '01d387ed1cd09cb0'],
+    ['9eb21ca1e90e4fcf', '5c7f50e16a28ba99'],
+  ]);
+  // On a machine this hash depends on the path of the state folder.
+  assert.equal(await HASH_OF.kubernetes(appWith(HANDOFF)), 'f9f731310d69464f');
+});
+
+// An upgrade replaces the database, ledger and router pods when these change. Update a digest only for a change that is meant to do so.
+test('pods are rendered as version 0.3.0 rendered them, including the order of their keys', () => {
+  const spec = { ...FULL, database: { topology: 'replication' }, imagePullSecrets: [{ name: 'registry' }] };
+  const digests = [...podTemplates(rendered(spec))].map(([name, pod]) => [name, digest(pod)]);
+  assert.deepEqual(Object.fromEntries(digests), {
+    'StatefulSet shop-database': '92686cf79c947c2b',
+    'Deployment shop-ledger': 'b98febb79d947611',
+    'Deployment shop-login': 'b39a3e18452792cd',
+    'Deployment shop-pages': '32d08c03cd8f6267',
+    'Deployment shop-router': 'e957c6270ac429d9',
+    'Job shop-migrate-7b5895f74709': '4d14d902831ae953',
+    'Job shop-contract-7b5895f74709': 'f2ceda17be0f052d',
+  });
+});
