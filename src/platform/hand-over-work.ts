@@ -1,7 +1,9 @@
 /**
- * How tables and slots of services that hand sessions over are brought about, wherever these run: the instances are
- * asked and told, the place keeps the tables. What always holds: a table is told only after it is stored, and the tables
- * of one service one after the other.
+ * Moves slots between the instances of a service with handoff, on either platform. It sends requests to the instances,
+ * and the platform stores the owner tables.
+ *
+ * Invariants: a table is sent to the instances only after it is stored, and the tables of one service are sent in
+ * order.
  */
 import { setImmediate } from 'node:timers/promises';
 import { OperationError } from '../base/errors.ts';
@@ -15,52 +17,62 @@ import { LatestOnly } from '../base/latest-only.ts';
 import type { HandOverActivity } from './observation.ts';
 import { PostponedSlots } from './postponed-slots.ts';
 
-/** How long everybody may take to be told a table; ms. */
+/** How long a step waits for the instances that it does not involve to acknowledge a table, in ms. */
 const TELL_PATIENCE_MS = 250;
 
-/** A router need not follow each of many tables: until it does, whoever owned a slot before forwards; ms between two. */
+/**
+ * The shortest interval between two router updates, in ms. The router may skip tables, because a slot's previous owner
+ * forwards requests until it catches up.
+ */
 const ROUTER_PAUSE_MS = 100;
 
-/** The instances are told so long before the router, unless they have taken the table sooner; ms. */
+/** The router gets a table this many ms after the instances, or as soon as they have acknowledged it. */
 const ROUTER_AFTER_MS = 50;
 
-/** Where a step takes long, most of it is no work of the processors'; ms. */
+/** The longest pause between two batches, in ms. A batch that takes longer was mostly waiting, not using CPU. */
 const LONGEST_REST_MS = 250;
 
-/** A table with the forms that it is told and stored in: made once, since that takes a while. */
+/** A table together with its wire and storage encodings, which are slow to compute. */
 export interface FormedTable {
   readonly table: CopiedTable;
   readonly told: ToldTexts;
-  /** As the place wants it. */
+  /** The platform's storage encoding. */
   readonly stored: object | undefined;
 }
 
-/** What the work needs of the place where the instances are. */
+/** What the coordinator needs from the platform. */
 export interface HandOverPlace {
-  /** The token of a service's instances. @throws OperationError when there is none */
+  /**
+   * Returns the token of a service's instances.
+   * @throws OperationError when there is none
+   */
   token(service: string): Promise<string>;
-  /** Where the instances of a service speak the protocol. */
+  /** Returns the handoff URLs of a service's instances. */
   urls(service: string): readonly string[];
-  /** The form in which a table is stored, where it takes a while to make. */
+  /** Encodes a table for storage. A platform provides it if encoding is slow enough to do ahead of time. */
   storedForm?(table: CopiedTable): object;
-  /** Has the router work by a table that is in force, unless it does so by itself. */
+  /** Pushes the active table to the router. A platform whose routers watch the tables themselves omits it. */
   follow?(table: CopiedTable): Promise<void>;
 }
 
-/** Puts a table in force. @throws when another one than it was made from is in force by now */
+/**
+ * Stores a table and so makes it active.
+ * @throws when the table that it was derived from is no longer the active one
+ */
 export type StoreTable = (table: FormedTable) => Promise<void>;
 
-/** What is under way for a service. */
+/** A handoff in progress. */
 interface Busy {
-  /** Incarnation of whoever gives. */
+  /** The run id of the source instance. */
   readonly from: string;
-  /** Ends it with the slots that are on their way. */
+  /** Stops the handoff after the current batch. */
   readonly end: AbortController;
 }
 
 /**
- * Tells all at once: users wait for those a hand-over is about, and for the answers of their second owners, who have to know
- * the table for that. Resolves when `needed` are told, and the others are or have had some time.
+ * Sends a table to all instances in parallel. Requests are blocked until the two instances of a handoff have it, and
+ * also until their backup owners do, which need the table to acknowledge writes. Resolves when all of `needed` have
+ * responded, and the others have responded or timed out.
  */
 export async function tellEverybody(
   needed: readonly string[],
@@ -75,16 +87,18 @@ export async function tellEverybody(
   enough.abort();
 }
 
-/** The processors are for those who serve: all users are slower while slots move, not only those who wait for theirs. */
+/**
+ * Pauses between batches to leave CPU for requests. Moving slots slows down all users, not only those whose slots move.
+ */
 async function rest(ms: number, end: AbortSignal): Promise<void> {
   await sleep(Math.min(ms, LONGEST_REST_MS), end);
 }
 
 export class HandOverWork {
   readonly #place: HandOverPlace;
-  /** By service. */
+  /** The handoff in progress, by service. */
   readonly #busy = new Map<string, Busy>();
-  /** By service: how many tables are being told. */
+  /** The number of tables being sent, by service. */
   readonly #publishing = new Map<string, number>();
   readonly #postponed = new PostponedSlots();
   readonly #turns = new Map<string, Promise<void>>();
@@ -104,30 +118,38 @@ export class HandOverWork {
     };
   }
 
-  /** Tells one instance a table. @throws OperationError when it does not take it */
+  /**
+   * Sends a table to one instance.
+   * @throws OperationError when the instance does not accept it
+   */
   async tell(table: CopiedTable, url: string): Promise<void> {
     await tellTable(url, await this.#place.token(table.service), new ToldTexts(toldTable(table)));
   }
 
-  /** Somebody is lost: a hand-over that is under way ends with the slots that are on their way. */
+  /** Stops the service's handoff after the current batch, for example because an instance was lost. */
   interrupt(service: string): void {
     this.#busy.get(service)?.end.abort();
   }
 
-  /** Whoever leaves comes first: what somebody else gives has time. @param leaving incarnations of those that still have something */
+  /**
+   * Stops a handoff from an instance that is staying, so that draining instances go first.
+   * @param leaving the run ids of draining instances that are still in the table
+   */
   giveWay(service: string, leaving: ReadonlySet<string>): void {
     const busy = this.#busy.get(service);
     if (busy !== undefined && leaving.size > 0 && !leaving.has(busy.from)) busy.end.abort();
   }
 
   /**
-   * Stores a table that no hand-over has led to.
-   * @returns once it is stored, how to have the router follow it and to wait until that and the instances know it
+   * Stores a table that is not the result of a handoff.
+   * @returns once the table is stored, a function that updates the router and waits until the router and the instances
+   * have the table
    */
   async publish(table: CopiedTable, store: StoreTable): Promise<() => Promise<void>> {
     const told = await this.#publish(this.#formed(table), store, []);
     return async () => {
-      // What the router is told takes a while to make, and users wait for the instances; not for one that stands still.
+      // Encoding the table for the router is slow and users are waiting for the instances, so the instances go first.
+      // An instance that hangs delays the router only briefly.
       const isTold = told();
       await Promise.race([isTold, sleep(ROUTER_AFTER_MS)]);
       await Promise.all([isTold, this.#router.take(table.service, table)]);
@@ -135,9 +157,9 @@ export class HandOverWork {
   }
 
   /**
-   * Has slots moved, some at a time with a rest after each, and puts the tables that follow in force.
-   * @param inForce the table that the order was made from
-   * @throws OperationError when nothing was handed over; what was frozen for it is called off by the next table
+   * Moves slots in batches with a pause in between, and publishes a table after each batch.
+   * @param inForce the table that the order was planned from
+   * @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen
    */
   async handOver(order: HandOver, inForce: CopiedTable, store: StoreTable): Promise<void> {
     const { service, slots, atATime, from } = order;
@@ -162,14 +184,15 @@ export class HandOverWork {
     await (
       await this.#publish(next, store, [order.to.url, order.from.url])
     )();
-    // What fails is seen by the next round: the router is behind.
+    // If this fails, the next reconciliation sees that the router is behind.
     void this.#router.take(order.service, next.table).catch(() => undefined);
     return next.table;
   }
 
   async #moved(order: HandOver, inForce: CopiedTable): Promise<FormedTable> {
     const { service, from, to } = order;
-    // Users wait from now on: while the instances are at work, the table is made that will mostly follow.
+    // Requests for these slots are blocked from here on, so the most likely next table is computed while the instances
+    // work.
     const [slots, expected] = await Promise.all([
       askHandOver(from.url, await this.#place.token(service), order),
       setImmediate().then(() => this.#formed(afterHandOver(inForce, order, order.slots))),
@@ -209,7 +232,7 @@ export class HandOverWork {
     return () => told;
   }
 
-  /** Whoever does not take it now is told again as soon as it says that it knows an older one. */
+  /** Ignores failures. An instance that misses the table gets it again as soon as it reports an older epoch. */
   async #tellAll({ table: { service }, told }: FormedTable, first: readonly string[]): Promise<void> {
     const token = await this.#place.token(service);
     const tell = (url: string): Promise<void> => tellTable(url, token, told).catch(() => undefined);

@@ -1,13 +1,13 @@
-/** Who of those that hand sessions over is to leave. */
+/** Finds the draining instances of a service with handoff. */
 import type { CopiedTable } from '../routing/hand-over/copied-table.ts';
 import type { InstanceObservation } from './observation.ts';
 
-/** Somebody else may have told it to end: then only it knows. */
+/** If something other than Holdfast has told the instance to stop, only its own response shows that it is draining. */
 export function isLeaving({ state, session }: Pick<InstanceObservation, 'state' | 'session'>): boolean {
   return state === 'leaving' || state === 'stopping' || session?.answer?.leaving === true;
 }
 
-/** Incarnations of those that the table still names. */
+/** Returns the run ids of the draining instances that are still in the table. */
 export function leavingMembers(
   { members }: CopiedTable,
   instances: readonly InstanceObservation[],

@@ -1,6 +1,6 @@
 /**
- * What a platform sees of a running application: a plain value, taken at one moment, that planning
- * and `status` work from. All times are milliseconds since the epoch.
+ * A snapshot of a running application, as a platform sees it. It is a plain value, and it is the input of planning and
+ * of `status`. All times are in ms since the epoch.
  */
 import { needsOperator } from '../database/recovery/data-report.ts';
 import type { ServerState } from '../database/server/server-state.ts';
@@ -9,24 +9,25 @@ import type { Member } from '../protocol/told-table.ts';
 import type { LoadSample } from '../scaling/load.ts';
 
 /**
- * - `starting`: runs, has never been ready
- * - `ready`: answers its readiness path
- * - `unready`: was ready once, does not answer now; it may still hold its users' sessions
- * - `leaving`: gets no new users and waits until those it has are gone
- * - `stopping`: has been told to end
- * - `dead`: its process is gone, and with it whatever it held in memory
+ * The lifecycle of an instance:
+ * - `starting`: it is running and has never been ready
+ * - `ready`: it passes its readiness probe
+ * - `unready`: it was ready and now fails the probe; it may still hold sessions
+ * - `leaving`: it is draining, so it gets no new users and waits for the current ones to go
+ * - `stopping`: it has been told to stop
+ * - `dead`: its process is gone, along with everything that it held in memory
  */
 export type InstanceState = 'starting' | 'ready' | 'unready' | 'leaving' | 'stopping' | 'dead';
 
 export interface InstanceObservation {
-  /** Stable name, such as `login-2`. */
+  /** A stable name, such as `login-2`. */
   readonly id: string;
   readonly service: string;
-  /** Number in the name, at least 1. */
+  /** The number in the name, at least 1. */
   readonly ordinal: number;
-  /** Tells this life of the instance from every other one of the same id. */
+  /** The run id, which differs for every start of an instance with this `id`. */
   readonly incarnation: string;
-  /** Which template it was started from; another one than the wanted makes it outdated. */
+  /** The revision hash that it was started with. The instance is outdated if this differs from the desired one. */
   readonly template: string;
   readonly state: InstanceState;
   /** When it entered the state. */
@@ -35,111 +36,120 @@ export interface InstanceObservation {
   readonly host: string;
   readonly port: number;
   readonly pid?: number;
-  /** While leaving: when it is ended although it still has users. */
+  /** The drain deadline. A draining instance is stopped at this time even if it still has users. */
   readonly leaveBy?: number;
-  /** Deaths in a row without a stable life between them. */
+  /** The number of consecutive crashes without a stable run in between. */
   readonly failures: number;
-  /** Its liveness path has failed often enough in a row, or it is of no use for another reason. */
+  /** Whether it has failed too many liveness probes in a row, or is unusable for another reason. */
   readonly hung: boolean;
-  /** While stopping: it has been told so. */
+  /** Whether a stopping instance has been sent its signal. */
   readonly signalled: boolean;
-  /** It is being ended for a failure of its own, or has failed more than once in a row. */
+  /** Whether it is being stopped because it failed, or has crashed more than once in a row. */
   readonly failed: boolean;
-  /** It waits for a node or its image: what becomes of it is not known yet; on a cluster. */
+  /** Kubernetes only: it is waiting for a node or an image, so it is too early to judge it. */
   readonly waitsForCluster?: true;
-  /** Why it last failed, for people. */
+  /** A description of its last failure. */
   readonly problem?: string;
-  /** The machine that it runs on, where there are several. */
+  /** Kubernetes only: the node that it runs on. */
   readonly node?: string;
-  /** The part of a cluster that may fail as a whole, where it has several. */
+  /** The node's availability zone, if it has one. */
   readonly zone?: string;
-  /** It counts as dead, and may run all the same: its node does not answer. */
+  /** Whether it counts as dead but may still be running, because its node is unreachable. */
   readonly mayRun?: boolean;
-  /** When it could begin, all that comes before it being done; where there is such a thing. */
+  /** Kubernetes only: when its init containers finished. */
   readonly initializedAt?: number;
-  /** When its last failed start began, while it waits for the next one or is in it; on a cluster. */
+  /**
+   * Kubernetes only: when its last failed attempt started. It is set while the instance is waiting for or making
+   * another attempt.
+   */
   readonly attemptedAt?: number;
-  /** Users whose sessions it has, as far as the routers know; known where it matters. */
+  /**
+   * The number of users whose sessions it holds, according to the routers. It is only collected when a decision depends
+   * on it.
+   */
   readonly users?: number;
-  /** Its rank among those that a scale-down takes first; the least goes first. */
+  /** Its scale-down priority. The instance with the lowest rank is removed first. */
   readonly rank?: number;
-  /** What it says of its sessions; of services that hand them over. */
+  /** The session state that it reports, for a service with handoff. */
   readonly session?: SessionObservation;
 }
 
 export interface SessionObservation {
-  /** It has not answered for so long that it may not be there. */
+  /** Whether it has been unresponsive for so long that it may be gone. */
   readonly isSilent: boolean;
-  /** For how long, if it is; ms. */
+  /** How long it has been unresponsive, in ms. */
   readonly silentFor?: number;
-  /** Its last answer, and how a table names it; none yet since it or this controller started. */
+  /** Its last response, and its entry for an owner table. Both are absent until it has responded to this controller. */
   readonly answer?: ParticipantAnswer;
   readonly member?: Member;
 }
 
-/** What goes on with a service's sessions. */
+/** The handoff work in progress for a service. */
 export interface HandOverActivity {
-  /** Slots are being handed over just now. */
+  /** Whether slots are being moved. */
   readonly isBusy: boolean;
-  /** A table is being told just now. */
+  /** Whether a table is being sent to the instances or the router. */
   readonly isPublishing: boolean;
-  /** Slots that were too busy to be handed over just now. */
+  /** Slots that were recently too busy to move. */
   readonly postponed: readonly number[];
-  /** Of whom nothing is left to be seen, and who has not been seen to end either; on a cluster. */
+  /** Kubernetes only: table members that have disappeared without being seen to exit, and so may still be running. */
   readonly missing?: readonly Member[];
 }
 
-/** A server of the application's own database. */
+/** One server of a database that Holdfast manages. */
 export interface DatabaseMember extends Pick<ServerState, 'state' | 'problem'> {
-  /** Stable name. */
+  /** A stable name. */
   readonly id: string;
-  /** Only the primary takes writes; there is none while another one is chosen. */
+  /** Only the primary accepts writes. There is no primary during a failover. */
   readonly role: 'primary' | 'replica';
   readonly address?: string;
   readonly pid?: number;
-  /** Up to where it has the writes, of several servers. */
+  /** The server's GTID position, if the database has several servers. */
   readonly gtid?: string;
-  /** By how many seconds a replica is behind, where it knows. */
+  /** A replica's lag in seconds, if it is known. */
   readonly behind?: number;
-  /** What works for now and needs a person's attention, a sentence each. */
+  /** Conditions that are not failures yet but need an operator's attention, one sentence each. */
   readonly warnings?: readonly string[];
 }
 
-/** Whether a server could be started as it is wanted, tried while the one before it runs on; on a cluster. */
+/**
+ * Kubernetes only: the state of the preflight Job, which checks that the desired server can start while the old one
+ * keeps running.
+ */
 export interface DatabaseTrial {
   readonly name: string;
   readonly state: 'missing' | 'running' | 'passed';
-  /** Why it does not get on. */
+  /** Why the Job is not making progress. */
   readonly problem?: string;
 }
 
-/** The database as services find it: of several servers that is the primary. */
+/** The database as the services see it. With several servers, the top-level fields describe the primary. */
 export interface DatabaseObservation extends Omit<DatabaseMember, 'id' | 'role' | 'state'> {
   readonly state: 'none' | ServerState['state'];
-  /** None of a server elsewhere. */
+  /** Absent for an external database. */
   readonly members?: readonly DatabaseMember[];
-  /** Since when it has been ready without interruption; on a cluster, and not of an external one. */
+  /** Kubernetes only: since when a managed database has been continuously ready. */
   readonly readySince?: number;
-  /** Further processes that have to be started, or started anew; ids. */
+  /** The ids of other database processes that must be started or restarted. */
   readonly missing?: readonly string[];
   readonly trial?: DatabaseTrial;
-  /** Why its servers can't become what the file wants, and what to do; on a cluster. */
+  /** Kubernetes only: why the servers cannot change to the desired state, and what to do about it. */
   readonly held?: string;
-  /** How far several servers are with becoming that; on a cluster. */
+  /** Kubernetes only: the progress of such a change, with several servers. */
   readonly changing?: string;
-  /** What is asked of its volumes and can't be had, and what to do; on a cluster. */
+  /** Kubernetes only: which requested volume change is impossible, and what to do about it. */
   readonly volumeProblem?: string;
-  /** What would happen if the primary of several servers failed now; on a cluster. */
+  /** Kubernetes only: the failover readiness, that is, what would happen if the primary failed now. */
   readonly outlook?: { readonly sentence: string; readonly isSafe: boolean };
 }
 
-/** The process that numbers the entries of the application's logs. */
+/** The ledger process, which assigns sequence numbers to log entries. */
 export interface LedgerObservation extends Pick<ServerState, 'state' | 'problem'> {
   readonly address?: string;
   readonly pid?: number;
-  /** It has worked here before, and made its tables then. */
+  /** Whether it has run before and has created its tables. */
   readonly hasTables?: boolean;
-  /** It runs with other settings than it is to have. */
+  /** Whether its settings differ from the desired ones. */
   readonly isOutdated?: boolean;
 }
 
@@ -147,7 +157,10 @@ export function databaseOf(members: readonly DatabaseMember[]): DatabaseObservat
   return { state: 'unready', ...members.find(({ role }) => role === 'primary'), members };
 }
 
-/** What it means for the database that its members cannot choose a primary. @param blocked as the lease says it */
+/**
+ * Returns the state of a database whose members cannot elect a primary.
+ * @param blocked the reason that is recorded in the lease
+ */
 export function blockedDatabase(blocked: string | null | undefined): Partial<DatabaseObservation> {
   if (blocked === null || blocked === undefined) return {};
   return { problem: blocked, state: needsOperator(blocked) ? 'failed' : 'unready' };
@@ -155,32 +168,31 @@ export function blockedDatabase(blocked: string | null | undefined): Partial<Dat
 
 export interface MigrationsObservation {
   /**
-   * `held`: a file was changed, is missing or failed; only the user can go on.
-   * `retry`: the database could not be asked; tried again after `retryAt`.
+   * `held` means that a file was changed, is missing or has failed, and the user must intervene. `retry` means that the
+   * database was unreachable, and the next attempt is at `retryAt`.
    */
   readonly state: 'none' | 'unknown' | 'running' | 'applied' | 'held' | 'retry';
-  /** Identity of the set of files this is about. */
+  /** The hash of the migration set that this observation describes. */
   readonly set?: string;
   readonly applied: number;
   readonly pending: number;
   readonly progress?: string;
   readonly problem?: string;
   readonly retryAt?: number;
-  /** What is left of a set that has come into force; not necessarily of the wanted one. */
+  /** The contract phase of the active set, which may differ from the desired set. */
   readonly contract?: ContractObservation;
 }
 
-/** The files of a set that wait until no instance of an older version is left. */
+/** The contract migrations of a set, which wait until no instance of an older version is running. */
 export interface ContractObservation {
-  /** Identity of the set. */
+  /** The hash of the migration set. */
   readonly set: string;
   /**
-   * `unknown`: whether there are any is found out by trying. `none`: none was pending when the set was brought in.
-   * `applied`: nothing of them is pending, whoever has applied them, and whenever.
-   * `held` and `retry` as for the set itself.
+   * `unknown`: only a run can show whether there are any. `none`: none was pending when the set was applied. `applied`:
+   * none is pending now, no matter who applied them or when. `held` and `retry` mean the same as for the set.
    */
   readonly state: 'unknown' | 'none' | 'pending' | 'running' | 'applied' | 'held' | 'retry';
-  /** Names of the files, as far as they are known. */
+  /** The file names, if they are known. */
   readonly files: readonly string[];
   readonly progress?: string;
   readonly problem?: string;
@@ -188,77 +200,77 @@ export interface ContractObservation {
 }
 
 export interface RoutedServer {
-  /** Instance id. */
+  /** The instance id. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** The router's own checks find it usable. */
+  /** Whether it passes the router's own health checks. */
   readonly up: boolean;
   readonly draining: boolean;
-  /** Requests in flight. */
+  /** The number of requests in flight. */
   readonly requests: number;
-  /** Requests since the router knows it, where that is of use. */
+  /** The number of requests since it was added to the router. It is only collected for autoscaling. */
   readonly served?: number;
-  /** Users pinned to it; only known of stateful services' leaving instances. */
+  /** The number of sticky sessions on it. It is only collected for draining instances of stateful services. */
   readonly pins?: number;
 }
 
 export interface BackendObservation {
-  /** Epoch of the owner table that the router works by; stateful services only. */
+  /** The epoch of the owner table that the router uses, for a stateful service. */
   readonly epoch?: number;
   readonly servers: readonly RoutedServer[];
 }
 
 export interface RouterObservation {
-  /** `failed`: it has ended more than once in a row, and the next start is not due yet. */
+  /** `failed` means that it has exited more than once in a row and is waiting for its next restart. */
   readonly state: 'absent' | 'starting' | 'ready' | 'failed';
   readonly since: number;
   readonly pid?: number;
-  /** Which structure (services, routes, listener) the running router was given. */
+  /** The hash of the structure (services, routes, listener) that the running router was configured with. */
   readonly structure?: string;
   readonly backends: Readonly<Record<string, BackendObservation>>;
   readonly url?: string;
   readonly problem?: string;
-  /** The secret has another certificate than new connections get. */
+  /** Whether the secret holds a different certificate from the one that the router serves. */
   readonly hasNewCertificate?: boolean;
-  /** Where there are several: what some of them lack to serve users as is published, a sentence each. */
+  /** Kubernetes only: how individual routers lag behind the published configuration, one sentence each. */
   readonly lacks?: readonly string[];
 }
 
-/** An object of a cluster compared with what it should be. */
+/** The result of comparing a Kubernetes object with its desired state. */
 export interface ObjectObservation {
   readonly kind: string;
   readonly name: string;
   readonly phase: 'database' | 'services' | 'routes';
-  /** A service, or one of the fixed parts. */
+  /** The name of a service or of a built-in component. */
   readonly part: string;
-  /** `orphaned`: nobody wants it any more. */
+  /** `orphaned` means that the object is no longer desired. */
   readonly state: 'missing' | 'different' | 'as-wanted' | 'orphaned';
-  /** Where it differs, as a path of keys. */
+  /** The path of the first field that differs. */
   readonly difference?: string;
 }
 
-/** How far Kubernetes is with bringing a service to its template. */
+/** The progress of a service's Deployment towards its desired revision. */
 export interface RolloutObservation {
-  /** `stuck`: none of the wanted instances got ready for as long as one may take. */
+  /** `stuck` means that no new instance became ready within the time allowed. */
   readonly state: 'absent' | 'changing' | 'complete' | 'stuck';
-  /** Instances that the cluster was asked for; an autoscaler may have done so. */
+  /** The Deployment's replica count, which an autoscaler may have set. */
   readonly replicas: number;
   readonly problem?: string;
 }
 
-/** Whether a service that is scaled by load has the figures for it. */
+/** Whether a service's autoscaler is receiving metrics. */
 export interface ScalingObservation {
-  /** `blind`: it gets no figures; `unknown`: nobody has tried yet. */
+  /** `blind` means that it gets no metrics, and `unknown` that it has not tried yet. */
   readonly state: 'active' | 'blind' | 'unknown';
   readonly problem?: string;
 }
 
-/** What makes an application that works less able to survive the next failure, a sentence each. */
+/** Warnings about a working application that may not survive the next failure, one sentence each. */
 export interface RedundancyObservation {
-  /** Parts of Holdfast that have fewer ready pods than desired. */
+  /** Holdfast components that have fewer ready pods than desired. */
   readonly degraded: readonly string[];
-  /** Pods that share a node although another one is free; undefined on a cluster with one node. */
+  /** Pods that share a node although another node is free. It is undefined on a single-node cluster. */
   readonly sharedNodes?: readonly string[] | undefined;
 }
 
@@ -266,21 +278,21 @@ export interface Observation {
   readonly now: number;
   readonly database: DatabaseObservation;
   readonly migrations: MigrationsObservation;
-  /** None where there is no such process. */
+  /** Absent if the application has no ledger. */
   readonly ledger?: LedgerObservation;
   readonly instances: readonly InstanceObservation[];
   readonly router: RouterObservation;
-  /** On a machine: how many there are for everything that runs. */
+  /** Machine only: the number of CPUs that all processes share. */
   readonly processors?: number;
-  /** The newest look at the load, where Holdfast has the number of instances follow it. */
+  /** The latest load sample, if Holdfast itself autoscales a service. */
   readonly load?: LoadSample;
-  /** Of services that hand sessions over. */
+  /** The handoff activity of each service with handoff. */
   readonly handOvers?: Readonly<Record<string, HandOverActivity>>;
-  /** On a cluster: the objects that the application consists of, and its rollouts by service. */
+  /** Kubernetes only: the application's objects, and the rollout of each service. */
   readonly objects?: readonly ObjectObservation[];
   readonly rollouts?: Readonly<Record<string, RolloutObservation>>;
-  /** On a cluster. */
+  /** Kubernetes only. */
   readonly redundancy?: RedundancyObservation;
-  /** On a cluster: of the services that are scaled by load. */
+  /** Kubernetes only: the autoscaler state of each service that has one. */
   readonly scaling?: Readonly<Record<string, ScalingObservation>>;
 }

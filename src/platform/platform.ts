@@ -1,6 +1,6 @@
 /**
- * What the controller needs of the place where an application runs. The controller decides, a
- * platform observes and carries out; it keeps no wishes of its own.
+ * The interface between the controller and the platform that an application runs on. The controller decides; a platform
+ * only observes and executes steps, and holds no desired state of its own.
  */
 import { OperationError, UserError } from '../base/errors.ts';
 import type { App } from '../app/model.ts';
@@ -9,77 +9,85 @@ import type { TableChange } from '../routing/table-history.ts';
 import type { Observation } from './observation.ts';
 import type { MachineStep } from './step.ts';
 
-/** What an application comes to on this platform. */
+/** An application with everything resolved that depends on the platform. */
 export interface Prepared {
   readonly app: App;
-  /** Per service: identity of everything an instance is started from. */
+  /** The revision hash of each service. */
   readonly templates: Readonly<Record<string, string>>;
-  /** Identity of the set of migration files; absent without migrations. */
+  /** The hash of the migration files. It is absent without migrations. */
   readonly migrationSet?: string;
-  /** Instances can't wait for the migrations by themselves. */
+  /**
+   * Whether the controller must hold instances back until the migrations are applied, because they cannot wait by
+   * themselves.
+   */
   readonly startsAfterMigrations?: boolean;
-  /** The version of its last file marked `contract`; only where that is part of the templates. */
+  /** The version of the last contract migration, on a platform where it is part of the revision hashes. */
   readonly contract?: string;
-  /** Identity of the router's structure: listener, services and routes, not instances. */
+  /** The hash of the router's structure, which covers the listener, services and routes but not the instances. */
   readonly structure: string;
 }
 
-/** What stays of an application in force when it is prepared anew. */
+/** The state that the active application keeps when it is resolved again. */
 export interface Standing<P extends Prepared> {
-  /** As in `Prepared`. */
+  /** See `ResolvedApp.contract`. */
   readonly contract?: string | undefined;
-  /** What it came to before, if that is known. */
+  /** The previous result of resolving it, if there is one. */
   readonly prepared?: P;
 }
 
 export interface Platform<P extends Prepared = Prepared> {
   /**
-   * Resolves values and files of an application. @param standing for one in force: its migrations are those that were
-   * applied, not those that are there now. @throws UserError when something the file names is missing.
+   * Resolves an application's values and files.
+   * @param standing given for the active application, which keeps the migrations that were applied instead of reading
+   * the current files
+   * @throws UserError when something that the file refers to is missing
    */
   prepare(app: App, restarts: Readonly<Record<string, number>>, standing?: Standing<P>): Promise<P>;
-  /** Sees how things are, for what is wanted and what is in force. */
+  /** Observes the current state of the desired and the active application. */
   observe(wanted: P, inForce: P | undefined): Promise<Observation>;
-  /** Carries out one step. @throws OperationError when it did not work; the next round plans anew. */
+  /**
+   * Executes one step.
+   * @throws OperationError when the step fails; the next reconciliation plans again
+   */
   apply(step: MachineStep, wanted: P, inForce: P | undefined): Promise<void>;
-  /** The owner tables last published, by service. */
+  /** Returns the last published owner table of each service. */
   tables(): Readonly<Record<string, OwnerTable>>;
-  /** Where the router keeps this user, if it remembers her; an instance id. */
+  /** Returns the id of the instance that this user's sticky session points to, if there is one. */
   pinOf(service: string, key: string): Promise<string | undefined>;
-  /** How many users the router keeps at each instance of a service; by instance. */
+  /** Returns the number of sticky sessions on each instance of a service. */
   pinsOf(service: string): Promise<Readonly<Record<string, number>>>;
-  /** What became of a service's owner table, the last change first. */
+  /** Returns the changes to a service's owner table, newest first. */
   history(service: string): readonly TableChange[];
-  /** Ends everything, in order. Once `hurry` is aborted nothing is waited for any more. */
+  /** Stops everything in order. Once `hurry` is aborted, it no longer waits for anything. */
   end(progress: (text: string) => void, hurry: AbortSignal): Promise<void>;
-  /** Calls back whenever a new observation may differ from the last. Returns how to end that. */
+  /** Calls `listener` whenever the observation may have changed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
-  /** Lets go of everything. What runs, runs on. */
+  /** Releases the platform's resources. The application keeps running. */
   close(): Promise<void>;
 }
 
-/** A step that the platform takes neither now nor when it is tried again soon: what it is made from has to change. */
+/** The platform has rejected a step, and a retry cannot succeed until its input changes. */
 export class StepRefused extends OperationError {}
 
-/** What the application came to holds no longer: the step works only once it is prepared anew. */
+/** The resolved application is stale. The step can only succeed after the application is resolved again. */
 export class PreparationOutdated extends OperationError {}
 
-/** A Secret of the user's is not there, or lacks something: making it helps as well as naming another. */
+/** A user-provided Secret is missing or lacks a key. Creating it fixes this without a change to the spec. */
 export class SecretIsMissing extends UserError {}
 
-/** What the controller remembers beyond its own life. */
+/** The state that the controller persists across its own restarts. */
 export interface Settings {
-  /** The application in force. */
+  /** The active application. */
   readonly inForce?: App;
-  /** Of what is in force; see `Prepared`. */
+  /** The active application's `ResolvedApp.contract`. */
   readonly contract?: string;
-  /** What everything was last ready with, and why what is wanted was rolled back; on a cluster. */
+  /** Kubernetes only: the last known good application, and the reason why the desired one was rolled back. */
   readonly accepted?: App;
   readonly refused?: string;
-  /** The set of migrations whose contract has begun. */
+  /** The migration set whose contract phase has started. */
   readonly contracting?: string;
   readonly scale: Readonly<Record<string, number>>;
-  /** How often each service was restarted by hand; part of its template. */
+  /** The number of manual restarts of each service, which is part of its revision hash. */
   readonly restarts: Readonly<Record<string, number>>;
 }
 

@@ -1,9 +1,9 @@
-/** Slots that were too busy to be handed over, by service. They are left alone for a while. */
+/** Remembers the slots that were too busy for a handoff, so that the planner leaves them alone for a while. */
 
 const POSTPONED_MS = 10_000;
 
 export class PostponedSlots {
-  /** By service: until when; ms of a clock that never goes back. */
+  /** For each service and slot, the monotonic time in ms until which the slot is postponed. */
   readonly #until = new Map<string, Map<number, number>>();
 
   of(service: string): number[] {
@@ -11,7 +11,7 @@ export class PostponedSlots {
     return [...(this.#until.get(service) ?? [])].filter(([, until]) => until > now).map(([slot]) => slot);
   }
 
-  /** Takes in which slots were asked for, and which of them were given. */
+  /** Postpones the slots that were requested but not moved. */
   note(service: string, asked: readonly number[], given: readonly number[]): void {
     const now = performance.now();
     const until = new Map([...(this.#until.get(service) ?? [])].filter(([, at]) => at > now));

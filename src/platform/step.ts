@@ -1,23 +1,23 @@
 /**
- * One thing to do, as planning decides it and a platform carries it out. A plain value that can be
- * printed. Every step is idempotent, and is either quick or goes on in the background, where the next
- * observation shows how far it is.
+ * The steps that the planner produces and a platform executes. A step is a plain, printable value. Every step is
+ * idempotent, and either finishes quickly or continues in the background, where the next observation shows its
+ * progress.
  */
 import type { HandOver } from '../routing/hand-over/next-change.ts';
 import type { OwnerTable } from '../routing/owner-table.ts';
 import type { InstanceStep } from '../scaling/rollout.ts';
 
-/** From now on instances are started from what the file says, not from what was in force before. */
+/** Makes the desired spec active, so that instances are started from it from now on. */
 export interface AdmitStep {
   readonly kind: 'admit';
 }
 
-/** What becomes of a release, on platforms that roll back. */
+/** The steps in the life of a release. Only Kubernetes accepts and rolls back releases. */
 export type ReleaseStep =
   | AdmitStep
-  /** What is in force has got ready: this is what a failing release goes back to. */
+  /** Marks the active release, which is now ready, as the last known good one. */
   | { readonly kind: 'accept' }
-  /** What is in force did not get ready: what was accepted last comes back into force. */
+  /** Makes the last known good release active again, because the current one did not become ready. */
   | { readonly kind: 'roll-back'; readonly reason: string };
 
 export interface PublishTableStep {
@@ -25,53 +25,56 @@ export interface PublishTableStep {
   readonly table: OwnerTable;
   readonly moved: number;
   readonly reason: string;
-  /** Both owners of some slots have died. */
+  /** Set when both the owner and the backup owner of some slots have died. */
   readonly losesSessions?: true;
 }
 
-/** Applies what waited until no instance of an older version was left. */
+/** Applies the contract migrations, once no instance of an older version is running. */
 export interface ContractStep {
   readonly kind: 'contract';
   readonly set: string;
-  /** Names of the files, as far as they are known. */
+  /** The file names, if they are known. */
   readonly files: readonly string[];
 }
 
-/** Carried out by every platform. */
+/** The steps that every platform executes. */
 export type SharedStep =
   | {
       readonly kind: 'migrate';
       readonly set: string;
-      /** `everything`: no version has run on this database, so none has to survive. */
+      /**
+       * `everything` includes the contract phase. It is used when no version has run on this database, so none can
+       * break.
+       */
       readonly extent: 'expand' | 'everything';
     }
   | ContractStep
   | PublishTableStep;
 
-/** For services that hand sessions over. */
+/** The steps for services with handoff. */
 export type SessionStep =
   | PublishTableStep
-  /** Tells an instance the table in force. */
+  /** Sends the active owner table to an instance. */
   | {
       readonly kind: 'tell-table';
       readonly id: string;
       readonly service: string;
       readonly epoch: number;
     }
-  /** Moves slots, or the copies of slots, and publishes the table that follows from it. */
+  /** Moves slots or their session replicas, and publishes the resulting table. */
   | HandOver;
 
-/** For a platform where Holdfast starts and ends every process. */
+/** The steps for a platform on which Holdfast starts and stops every process. */
 export type ProcessStep =
-  /** Starts a server of the database. */
+  /** Starts one database server. */
   | { readonly kind: 'start-database'; readonly id: string }
   | InstanceStep
-  /** One that runs with other settings is replaced. */
+  /** Starts the ledger, or replaces one that is running with other settings. */
   | { readonly kind: 'start-ledger' }
   | { readonly kind: 'stop-ledger' }
   | { readonly kind: 'start-router'; readonly structure: string }
   | { readonly kind: 'reload-router'; readonly structure: string }
-  /** New connections get the certificate that the secret has now. */
+  /** Loads the secret's current certificate for new connections. */
   | { readonly kind: 'renew-certificate' }
   | { readonly kind: 'route-instance'; readonly id: string; readonly service: string }
   | { readonly kind: 'drain-instance'; readonly id: string; readonly service: string }
@@ -83,7 +86,7 @@ export type ProcessStep =
       readonly reason: string;
     };
 
-/** For what a cluster keeps as objects. */
+/** The steps that change Kubernetes objects. */
 export type ObjectStep =
   | {
       readonly kind: 'apply-object';
@@ -98,7 +101,7 @@ export type ObjectStep =
       readonly name: string;
       readonly part: string;
     }
-  /** Tells the cluster which instances a scale-down is to take first: the least rank. */
+  /** Sets the order in which a scale-down removes instances, lowest rank first. */
   | {
       readonly kind: 'rank-instances';
       readonly service: string;
@@ -106,7 +109,7 @@ export type ObjectStep =
     }
   | ScaleStep;
 
-/** Asks for another number of instances, as `scale` does. */
+/** Overrides a service's instance count, as `holdfast scale` does. */
 export interface ScaleStep {
   readonly kind: 'scale-service';
   readonly service: string;
@@ -118,7 +121,7 @@ export type MachineStep = SharedStep | ProcessStep | SessionStep;
 export type ClusterStep = SharedStep | ObjectStep | SessionStep;
 export type Step = ReleaseStep | MachineStep | ClusterStep;
 
-/** Which part of the application a step is about: a service, an instance or a fixed part. */
+/** Returns the component that a step concerns: a service, an instance or a built-in component. */
 export function partOf(step: Step): string {
   switch (step.kind) {
     case 'migrate':
@@ -157,7 +160,7 @@ export function partOf(step: Step): string {
       return 'router';
     case 'publish-table':
       return step.table.service;
-    // Whoever ends is replaced while others hand over: these do not wait for each other.
+    // These get their own key, so that replacing an instance and moving sessions do not wait for each other.
     case 'hand-over':
       return `${step.service} sessions`;
     case 'tell-table':
@@ -165,7 +168,7 @@ export function partOf(step: Step): string {
   }
 }
 
-/** The step in one line of words, for `--dry-run` and the log of events. */
+/** Describes a step in one line, for `--dry-run` and the event log. */
 export function describeStep(step: Step): string {
   switch (step.kind) {
     case 'start-database':

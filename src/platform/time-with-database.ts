@@ -1,7 +1,7 @@
-/** An instance is not to blame for time in which it had no database. Pure. */
+/** Keeps time without a database from counting against an instance's start deadline. Pure. */
 import type { DatabaseObservation, InstanceObservation } from './observation.ts';
 
-/** The kubelet waits at most this long before it restarts a container that keeps failing; ms. */
+/** The kubelet's longest delay before it restarts a crashing container, in ms. */
 const LONGEST_BACKOFF = 300_000;
 
 export interface DatabaseClock {
@@ -14,9 +14,9 @@ export function isDatabaseDown({ state }: DatabaseClock['database']): boolean {
 }
 
 /**
- * Whether the database has been there for all of the time that an instance may take to get ready. An instance that last failed
- * before the database was back also gets the time until the kubelet restarts it.
- * @param allowance ms
+ * Returns whether the database has been up for the whole time that an instance is allowed to become ready. An instance
+ * whose last failure was before the database came back also gets the time until the kubelet restarts it.
+ * @param allowance in ms
  */
 export function hadTimeWithDatabase(
   { attemptedAt = Infinity }: Pick<InstanceObservation, 'attemptedAt'>,

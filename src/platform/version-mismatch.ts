@@ -1,11 +1,11 @@
-/** Whether the command line, the controller and the charts are the same Holdfast, and what to say if not. Pure. */
+/** Detects and describes version differences between the CLI, the controller and the charts. Pure. */
 import type { Build } from '../base/own-build.ts';
 
 /** The releases before 0.3.0 don't report a version, and their charts and images are all tagged 0.1.0. */
 export const UNREPORTED = '0.1.0 or 0.2.0';
 
 export interface Mismatch {
-  /** Names each part with its version. */
+  /** A sentence that names each component and its version. */
   readonly found: string;
   readonly remedy: string;
 }
@@ -15,7 +15,10 @@ export interface ControllerMismatch extends Mismatch {
   readonly isNewer: boolean;
 }
 
-/** On a machine. @param controller undefined for one that reports no version */
+/**
+ * Compares the CLI with the controller on a machine.
+ * @param controller undefined if the controller reports no version
+ */
 export function controllerMismatch(
   cli: Build,
   controller: Build | undefined,
@@ -34,7 +37,7 @@ export function controllerMismatch(
   };
 }
 
-/** A part is absent when its version can't be seen. */
+/** A component is absent when its version cannot be determined. */
 export interface ClusterVersions {
   readonly cli: string;
   readonly controller?: string;
@@ -68,7 +71,10 @@ export function clusterMismatch(versions: ClusterVersions): Mismatch | undefined
   };
 }
 
-/** In SemVer's order: negative when `a` is older. A pre-release precedes its release, and build metadata does not count. */
+/**
+ * Compares in SemVer order, and is negative when `a` is older. A pre-release precedes its release, and build metadata
+ * is ignored.
+ */
 function compareVersions(a: string, b: string): number {
   const [left, right] = [fields(a), fields(b)];
   return natural(left.release, right.release) || natural(left.pre, right.pre);

@@ -1,7 +1,7 @@
 /**
- * The hand-over of sessions for one application on a cluster. It asks instances for their state, tells them tables, and
- * moves slots in the background. Its memory only saves time. The tables are stored in the cluster, and each write has the
- * version of the table before it as its precondition.
+ * Session handoff for one application on Kubernetes. It polls the instances, sends them owner tables, and moves slots
+ * in the background. Its in-memory state is only a cache: the tables are stored in the cluster, and each write has the
+ * previous table's version as its precondition.
  */
 import { defined } from '../../base/defined.ts';
 import { OperationError } from '../../base/errors.ts';
@@ -24,25 +24,25 @@ import { MemberFates } from './member-fates.ts';
 import { PORTS } from './objects/names.ts';
 import type { ConfigMap, Pod } from './observe/kinds.ts';
 
-/** For this time a table that was written here counts as in force, although the cache does not show it yet; ms. */
+/** How long a table that this controller wrote counts as active while the informer cache does not show it, in ms. */
 const UNSEEN_MS = 5_000;
-/** How long Kubernetes may take to tell the instances of a removed application to end; ms. */
+/** How long Kubernetes may take to start terminating the pods of a deleted application, in ms. */
 const ENDING_MS = 60_000;
-/** The pause before a failed step is planned again, or a missing instance is looked for again; ms. */
+/** The delay before a failed step is planned again or a missing instance is checked again, in ms. */
 const AGAIN_MS = 500;
 
-/** A table, and the version of the object that it is in. */
+/** A table and the resource version of its ConfigMap. */
 interface Stored {
   readonly table: OwnerTable;
   readonly version: string | undefined;
-  /** When it was written here; ms of a clock that never goes back. */
+  /** When this controller wrote it, in ms on a monotonic clock. */
   readonly writtenAt?: number;
 }
 
 export interface SessionInput {
   readonly instances: readonly InstanceObservation[];
   readonly pods: readonly Pod[];
-  /** The token of each service that hands sessions over; undefined while it has none. */
+  /** The token of each service with handoff, or undefined until its Secret exists. */
   readonly tokens: Readonly<Record<string, string | undefined>>;
 }
 
@@ -53,19 +53,23 @@ export interface SeenSessions {
 
 export interface WrittenTable {
   readonly table: OwnerTable;
-  /** Why the table changed, for people. */
+  /** A description of why the table changed. */
   readonly reason: string;
   /** The stored form of the table, if it has been computed already. */
   readonly stored?: object;
 }
 
-/** Writes a table into the cluster. @returns its version. @throws KubeApiError when it is not the next one of `version` */
+/**
+ * Writes a table to the cluster.
+ * @returns the new resource version
+ * @throws KubeApiError when `version` is no longer current
+ */
 export type WriteTable = (next: WrittenTable, version: string | undefined) => Promise<string | undefined>;
 
 export interface AppSessionsParts {
-  /** Another round is due. */
+  /** Requests a reconciliation. */
   readonly wake: () => void;
-  /** Whether this controller may still change anything. */
+  /** Returns whether this controller is still the leader and may write. */
   readonly mayAct: () => boolean;
   readonly onError: (error: unknown) => void;
 }
@@ -74,16 +78,16 @@ export class AppSessions {
   readonly #parts: AppSessionsParts;
   readonly #watch = new SessionWatch();
   readonly #work: HandOverWork;
-  /** A process that dies is noticed at once. */
+  /** Notices immediately when a process dies. */
   readonly #connections = new ConnectionWatch(() => void this.pulse());
   /** The newest known table of each service. */
   #stored = new Map<string, Stored>();
-  /** The tables that the current round has planned with. */
+  /** The tables that the current reconciliation planned with. */
   #planned: ReadonlyMap<string, Stored> = new Map();
   #tokens: SessionInput['tokens'] = {};
   #listened: readonly ListenedPod[] = [];
   readonly #members = new MemberFates();
-  /** What the last round knew of the instances. */
+  /** A digest of the instances' responses at the last reconciliation. */
   #known = '';
   #isUnsettled = false;
 
@@ -96,7 +100,7 @@ export class AppSessions {
     });
   }
 
-  /** The tables in force, from the ConfigMaps of a round. Damaged tables are left out. */
+  /** Returns the active tables from the given ConfigMaps. Corrupt tables are left out. */
   tables(maps: readonly ConfigMap[], decode = decodeStoredText): Record<string, OwnerTable> {
     const now = performance.now();
     const seen = new Map(
@@ -114,7 +118,7 @@ export class AppSessions {
   #read({ data, metadata: { resourceVersion } }: ConfigMap, decode: typeof decodeStoredText): Stored[] {
     const text = data?.[TABLE_KEY];
     if (text === undefined) return [];
-    // Decoding a table is slow, and most rounds see the same table as the round before.
+    // Decoding a table is slow, and most reconciliations see the same table as the previous one.
     for (const known of this.#stored.values())
       if (known.version !== undefined && known.version === resourceVersion) return [known];
     try {
@@ -125,7 +129,7 @@ export class AppSessions {
     }
   }
 
-  /** Adds to each instance what it says of its sessions, and reports the hand-overs that are under way. */
+  /** Adds each instance's reported session state to its observation, and reports the handoffs in progress. */
   async observe({ instances, pods, tokens }: SessionInput): Promise<SeenSessions> {
     this.#tokens = tokens;
     this.#listened = instances.flatMap((instance) => listenedTo(instance, tokens[instance.service]));
@@ -155,11 +159,12 @@ export class AppSessions {
     const handOvers = [...fates].map(([service, ofService]) => {
       const missing = this.#members.missing(ofService, seen);
       const activity = this.#work.activity(service);
-      // A round must plan nothing when another table has come into force since it began.
+      // A reconciliation must not plan anything if another table has become active since it started.
       const isBusy = activity.isBusy || this.#stored.get(service) !== this.#planned.get(service);
       return [service, { ...activity, isBusy, missing }] as const;
     });
-    // The end of a step starts a round. That round may still see the pause after the step, and no event marks the end of the pause.
+    // A finished step triggers a reconciliation, which may still see the pause after that step. No event marks the end
+    // of the pause, so another one is scheduled.
     this.#isUnsettled = handOvers.some(
       ([, { isBusy, isPublishing, missing, postponed }]) =>
         isBusy || isPublishing || missing.length > 0 || postponed.length > 0,
@@ -168,8 +173,9 @@ export class AppSessions {
   }
 
   /**
-   * Carries a step out. A published table is stored when this resolves. Everything else goes on in the background.
-   * @throws what `write` throws
+   * Executes a step. A published table is stored by the time this resolves, and everything else continues in the
+   * background.
+   * @throws whatever `write` throws
    */
   async apply(step: SessionStep, write: WriteTable): Promise<void> {
     this.#isUnsettled = true;
@@ -204,7 +210,10 @@ export class AppSessions {
     void over.then(wake);
   }
 
-  /** A table is stored only in place of the table that it was made from. The first table of a step replaces the planned one. */
+  /**
+   * A table may only replace the table that it was derived from. The first table of a step replaces the one that the
+   * step was planned with.
+   */
   #store(step: PublishTableStep | HandOver, write: WriteTable): StoreTable {
     const isHandOver = step.kind === 'hand-over';
     const service = isHandOver ? step.service : step.table.service;
@@ -224,8 +233,8 @@ export class AppSessions {
   }
 
   /**
-   * The application was removed. When all its instances are ending, this tells them not to wait for another instance to
-   * take their sessions. It does nothing when the instances were left running on purpose.
+   * Handles the deletion of the application. Once all its instances are terminating, it tells them not to wait for
+   * another instance to take their sessions. It does nothing if the instances were deliberately left running.
    */
   async end(): Promise<void> {
     const giveUp = performance.now() + ENDING_MS;
@@ -244,7 +253,7 @@ export class AppSessions {
     this.close();
   }
 
-  /** These tables are told but not stored, because their ConfigMaps are gone. */
+  /** These tables are sent but not stored, because their ConfigMaps are gone. */
   async #release(): Promise<void> {
     const released = [...this.#stored.values()].map(async ({ table }) => {
       if (!isCopied(table)) return;
@@ -260,7 +269,7 @@ export class AppSessions {
     this.#follow();
   }
 
-  /** Asks the instances between rounds, and starts a round when an answer has changed. */
+  /** Polls the instances between reconciliations, and requests one when a response has changed. */
   async pulse(): Promise<void> {
     if (this.#listened.length === 0) return;
     this.#follow();
@@ -272,7 +281,7 @@ export class AppSessions {
     return this.#watch.listen(this.#listened.map((one) => ({ ...one, newest: () => newest(one.service) })));
   }
 
-  /** How soon the next round is due even without an event; ms. */
+  /** The delay after which a reconciliation is due even without an event, in ms. */
   get pause(): number | undefined {
     return this.#isUnsettled ? AGAIN_MS : undefined;
   }

@@ -1,4 +1,4 @@
-/** Puts together what one round for one application of a cluster works with. */
+/** Assembles the platform and the state store for one reconciliation of one App. */
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
@@ -26,33 +26,33 @@ export interface RoundParts {
   readonly platform: ClusterPlatform;
   readonly store: MemoryStore;
   readonly wanted: App | UserError;
-  /** Brings the record of the database up to date. */
+  /** Updates the database's data record. */
   readonly keepRecord: () => Promise<void>;
 }
 
-/** What the rounds of all applications share. */
+/** The dependencies that the reconciliations of all Apps share. */
 export interface PartsSurroundings {
   readonly client: KubeClient;
   readonly cache: { view(): ClusterView };
   readonly images: Images;
-  /** Pods have IPv6 addresses, perhaps others too. */
+  /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
   readonly ipv6: boolean;
   readonly routers: AskRouters;
   readonly confirmed: ConfirmedRouters;
   readonly sessions: ClusterSessions;
   readonly databaseTurns: DatabaseTurns;
-  /** None where pods can't be reached. */
+  /** Absent if the controller cannot reach pods. */
   readonly agents?: SingleAgents | undefined;
   readonly probes?: PerApp<UnreadyProbes> | undefined;
   readonly loadLooks: PerApp<LoadLooks>;
   readonly computed: PerApp<RoundCache>;
-  /** Milliseconds since the epoch. */
+  /** Returns the time in ms since the epoch. */
   readonly now: () => number;
-  /** So many random bytes for a secret, as text that needs no quoting anywhere. */
+  /** Returns a secret of this many random bytes, as text that never needs quoting. */
   readonly random: (bytes: number) => string;
 }
 
-/** @param object the App as it is now */
+/** @param object the current App object */
 export async function roundParts(around: PartsSurroundings, object: AppObject): Promise<RoundParts> {
   const { client, cache, loadLooks, sessions, agents, probes, ...shared } = around;
   const { name, namespace = '' } = object.metadata;
@@ -111,7 +111,7 @@ function singlePod(app: App | undefined, view: ClusterView, namespace: string): 
   return server && view.get<Pod>('Pod', { namespace, name: server.pod });
 }
 
-/** The objects are named by the App, so its spec has to have the same name. */
+/** The App's name determines the names of its objects, so `spec.name` must match it. */
 function wantedOf({ spec, metadata }: AppObject, computed: RoundCache): App | UserError {
   try {
     const app = computed.app(spec);
@@ -124,8 +124,8 @@ function wantedOf({ spec, metadata }: AppObject, computed: RoundCache): App | Us
 }
 
 /**
- * Secrets that a file names and others made: they have no label by which they could be watched. Those of what is
- * in force too: without them its instances would seem to have been made from something else.
+ * Fetches the user's own Secrets, which have no label that a watch could select. This includes those of the active
+ * spec, because its revision hashes would change without them.
  */
 async function userSecrets(
   client: KubeClient,

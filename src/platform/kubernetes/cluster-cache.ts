@@ -1,6 +1,6 @@
 /**
- * What the controller sees of a cluster: a copy of every object that belongs to an application, kept up
- * to date by watches. Looking at it costs no request.
+ * The controller's informer cache. It holds a copy of every object that belongs to an application and keeps it current
+ * with watches, so reads cost no request.
  */
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { keyOf, RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../kube/kube-object.ts';
@@ -14,9 +14,9 @@ const LABELLED_KINDS = [...OWNED_KINDS, 'Pod', 'PersistentVolumeClaim'] as const
 const APPLIED_KINDS: ReadonlySet<Kind> = new Set(OWNED_KINDS);
 
 export interface CacheOptions {
-  /** Absent: applications of all namespaces. */
+  /** The namespace to watch. By default all namespaces are watched. */
   readonly namespace?: string | undefined;
-  /** From 0 to 1, for jitter. */
+  /** Returns a number from 0 to 1, for jitter. */
   readonly random: () => number;
   readonly onError: (error: unknown) => void;
 }
@@ -42,13 +42,16 @@ export class ClusterCache {
     ]);
   }
 
-  /** Resolves when everything has been listed once; goes on until `signal` is aborted. */
+  /** Resolves after the initial list of every kind. The watches continue until `signal` is aborted. */
   async start(signal: AbortSignal): Promise<void> {
     for (const informer of this.#informers.values()) void informer.start(signal);
     await Promise.all([...this.#informers.values()].map((informer) => informer.synced));
   }
 
-  /** Calls back with the `namespace/name` of each application now, and of each that a change may concern. Returns how to end that. */
+  /**
+   * Calls `listener` with the `namespace/name` of every App now, and later with that of each App that a change may
+   * affect. Returns a function that unsubscribes.
+   */
   onChange(listener: (key: string) => void): () => void {
     const ends = [...this.#informers].map(([kind, informer]) => {
       if (kind === 'Node') return this.#watchNodes(informer, listener);
@@ -71,17 +74,20 @@ export class ClusterCache {
     return this.#of<AppObject>('App').get(key);
   }
 
-  /** Everything as it is now, whatever changes later. */
+  /** Returns a snapshot that later changes do not affect. */
   view(): ClusterView {
     return new ClusterView(new Map([...this.#informers].map(([kind, informer]) => [kind, informer.all()])));
   }
 
   #of<T extends KubeObject>(kind: Kind): Informer<T> {
-    // The informer of a kind holds objects of that kind: the API server answers by type.
+    // The cast is safe, because an informer only receives objects of its own kind.
     return this.#informers.get(kind) as unknown as Informer<T>;
   }
 
-  /** An object that is gone, or has lost its label, no longer says whose it was: all of its namespace are asked. */
+  /**
+   * An object that was deleted or has lost its label no longer names its App, so every App in the namespace is
+   * affected.
+   */
   #concerned(kind: Kind, key: string, object: KubeObject | undefined): string[] {
     if (kind === 'App') return [key];
     const namespace = key.slice(0, key.indexOf('/'));
@@ -92,7 +98,7 @@ export class ClusterCache {
       .map(({ metadata }) => keyOf(metadata));
   }
 
-  /** Nodes report every few seconds; only what `nodeSummary` has matters. */
+  /** Nodes update their status every few seconds, so changes outside of `nodeSummary` are ignored. */
   #watchNodes(informer: Informer<KubeObject>, listener: (key: string) => void): () => void {
     const known = new Map<string, string | undefined>();
     return informer.onChange((key, object) => {

@@ -1,7 +1,7 @@
 /**
- * One application on a cluster, for one round of the controller: what is seen comes from one view of it,
- * what is done goes to the API server. Every write carries what it was decided on as its precondition, so a
- * controller that was frozen and wakes up later changes nothing that has changed since.
+ * The Kubernetes platform for one reconciliation of one App. It reads from a single snapshot and writes to the API
+ * server. Every write has the version that it was decided on as its precondition, so a controller that was paused and
+ * resumes later cannot overwrite newer changes.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { App } from '../../app/model.ts';
@@ -43,17 +43,17 @@ import type { LoadLooks } from '../../scaling/load-looks.ts';
 
 export interface ClusterPlatformInput {
   readonly client: KubeClient;
-  /** How everything was when the round began. */
+  /** The snapshot taken at the start of the reconciliation. */
   readonly view: ClusterView;
   readonly object: AppObject;
   readonly images: Images;
-  /** Pods have IPv6 addresses, perhaps others too. */
+  /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
   readonly ipv6: boolean;
   readonly scale: Readonly<Record<string, number>>;
   readonly restarts: Readonly<Record<string, number>>;
-  /** The last release with which everything was ready. */
+  /** The last known good release. */
   readonly accepted: App | undefined;
-  /** Secrets that are not Holdfast's own, read anew for this round. */
+  /** The user's own Secrets, fetched for this reconciliation. */
   readonly userSecrets: ReadonlyMap<string, Secret>;
   readonly random: (bytes: number) => string;
   readonly now: () => number;
@@ -61,22 +61,24 @@ export interface ClusterPlatformInput {
   readonly confirmed: ConfirmedRouters;
   readonly sessions: AppSessions;
   readonly databaseTurns: DatabaseTurns;
-  /** What the agent of a single server has said last. */
+  /** The latest report from the agent of a single-server database. */
   readonly agent?: AgentReport | undefined;
   readonly probes?: UnreadyProbes | undefined;
   readonly loadLooks: LoadLooks;
   readonly computed: RoundCache;
 }
 
-/** Bad request, forbidden, invalid: another try is no better. */
+/** Bad Request, Forbidden and Unprocessable Entity, which a retry cannot fix. */
 const DENIALS: ReadonlySet<number> = new Set([400, 403, 422]);
 
-/** In a namespace that ends no other part of the application could be brought about either. */
+/** A terminating namespace is not a denial of this one step, because no other object could be created there either. */
 export function isDenial(error: KubeApiError): boolean {
   return DENIALS.has(error.code) && !isNamespaceEnding(error);
 }
 
-/** Pods wait for files by themselves; only the controller knows whether a command has ended. */
+/**
+ * Pods wait for migration files by themselves, but only the controller knows whether a migration command has finished.
+ */
 function migrationsOf(app: App): Pick<ClusterPrepared, 'migrationSet' | 'startsAfterMigrations'> {
   const [files, command] = [migrationSource(app), migrationCommand(app)];
   if (app.database === undefined) return {};
@@ -101,7 +103,7 @@ export class ClusterPlatform {
     this.#name = input.object.metadata.name;
   }
 
-  /** @throws UserError for what the application names and the cluster lacks */
+  /** @throws UserError when the application refers to something that the cluster lacks */
   prepare(app: App): ClusterPrepared {
     const known = this.#prepared.get(app);
     if (known !== undefined) return known;
@@ -118,7 +120,6 @@ export class ClusterPlatform {
     return prepared;
   }
 
-  /** Sees how things are. */
   async observe(wanted: ClusterPrepared, inForce: ClusterPrepared | undefined): Promise<Observation> {
     const { view, scale, now, object, routers, confirmed, sessions, databaseTurns, loadLooks } = this.#input;
     const observed = await observeApplication({
@@ -146,14 +147,14 @@ export class ClusterPlatform {
     return { ...observed, database: databaseTurns.seen(key, observed.database, now()) };
   }
 
-  /** The owner tables as published. One that was damaged by hand is as good as none. */
+  /** Returns the published owner tables. A corrupt table counts as missing. */
   tables(): Readonly<Record<string, OwnerTable>> {
     const { view, sessions, computed } = this.#input;
     this.#tables ??= sessions.tables(view.of<ConfigMap>('ConfigMap', this.#ref()), computed.table);
     return this.#tables;
   }
 
-  /** What became of a service's table, as it is kept beside it. */
+  /** Returns the change history that is stored next to a service's table. */
   history(service: string): readonly TableChange[] {
     const name = namesOf(this.#name).owners(service);
     const map = this.#input.view.get<ConfigMap>('ConfigMap', { namespace: this.#namespace, name });
@@ -161,7 +162,8 @@ export class ClusterPlatform {
   }
 
   /**
-   * Reads anew what is wanted and what is in force: a watch may lag behind, and would bring back an earlier release.
+   * Confirms with the API server that the desired and active specs are current. A lagging watch could otherwise bring
+   * back an earlier release.
    * @throws KubeApiError (conflict)
    */
   async confirm(): Promise<void> {
@@ -169,7 +171,7 @@ export class ClusterPlatform {
     const memory = { namespace: this.#namespace, name: namesOf(this.#name).memory };
     const [now, remembered] = await Promise.all([
       client.get<AppObject>(RESOURCE_TYPES.App, object.metadata),
-      // The controller may list ConfigMaps, and not get them.
+      // The controller's RBAC role allows `list` on ConfigMaps, but not `get`.
       client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, {
         namespace: memory.namespace,
         fieldSelector: `metadata.name=${memory.name}`,
@@ -187,8 +189,9 @@ export class ClusterPlatform {
   }
 
   /**
-   * Carries one step out. @throws StepRefused when the API server does not take it, KubeApiError when something
-   * has changed what it is about (conflict), or the namespace is being removed
+   * Executes one step.
+   * @throws StepRefused when the API server rejects it, and KubeApiError on a conflict or when the namespace is
+   * terminating
    */
   async apply(
     step: ClusterStep,
@@ -235,12 +238,12 @@ export class ClusterPlatform {
   }
 }
 
-/** All of an App that says what the user wants. */
+/** Returns the fields of an App that change whenever the user's intent does. */
 function wishesOf({ metadata: { uid, generation, annotations } }: AppObject): object {
   return { uid, generation, annotations };
 }
 
-/** The epochs of owner tables as the App's status tells them: what comes after a table that was lost. */
+/** Returns the owner table epochs in the App's status. If a table is lost, its replacement continues from there. */
 function epochsOf({ status }: AppObject): Record<string, number> {
   const services = status?.['services'];
   if (!Array.isArray(services)) return {};

@@ -1,11 +1,11 @@
-/** The sessions of all applications of a cluster, as long as this controller leads. */
+/** Holds the handoff state of every application in the cluster while this controller is the leader. */
 import { AppSessions } from './app-sessions.ts';
 
-/** How often instances are listened to between rounds; ms. */
+/** The interval at which instances are polled between reconciliations, in ms. */
 const PULSE_MS = 300;
 
 export interface ClusterSessionsParts {
-  /** A round of an application, by its `namespace/name`, is due. */
+  /** Requests a reconciliation of the App with this `namespace/name`. */
   readonly wake: (app: string) => void;
   readonly mayAct: () => boolean;
   readonly onError: (app: string, error: unknown) => void;
@@ -19,7 +19,7 @@ export class ClusterSessions {
     this.#parts = parts;
   }
 
-  /** Listens until the signal is aborted. */
+  /** Polls until the signal is aborted. */
   start(signal: AbortSignal): void {
     const timer = setInterval(() => {
       for (const app of this.#apps.values()) void app.pulse();
@@ -46,7 +46,7 @@ export class ClusterSessions {
     return sessions;
   }
 
-  /** The application is gone. */
+  /** Drops the state of a deleted application. */
   forget(app: string): void {
     void this.#apps.get(app)?.end();
     this.#apps.delete(app);

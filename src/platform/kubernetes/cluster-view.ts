@@ -1,11 +1,11 @@
 /**
- * The objects of a cluster at one moment. A round decides and writes by one and the same view: a write
- * whose precondition came from a later look would pass, although what it was decided on has changed.
+ * A snapshot of the cluster's objects. A reconciliation decides and writes from the same snapshot. If it took a write's
+ * precondition from a later one, the write would succeed although the state that it was decided on had changed.
  */
 import { keyOf, type KubeObject, type ObjectRef, type RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { APP_LABEL } from './objects/names.ts';
 
-/** Kinds of objects that an application consists of; those that it may delete by itself come first. */
+/** The kinds of object that an application consists of. Those that the controller may delete come first. */
 export const OWNED_KINDS = [
   'Deployment',
   'StatefulSet',
@@ -23,7 +23,7 @@ export const OWNED_KINDS = [
 
 export type Kind = keyof typeof RESOURCE_TYPES;
 
-/** An application, by the name and the namespace of its App. */
+/** The name and namespace of an App. */
 export interface AppRef {
   readonly namespace: string;
   readonly name: string;
@@ -32,14 +32,14 @@ export interface AppRef {
 export class ClusterView {
   readonly #objects: ReadonlyMap<Kind, ReadonlyMap<string, KubeObject>>;
 
-  /** @param objects those of each kind that is watched */
+  /** @param objects the objects of each watched kind */
   constructor(objects: ReadonlyMap<Kind, readonly KubeObject[]>) {
     const byKey = (list: readonly KubeObject[]): Map<string, KubeObject> =>
       new Map(list.map((object) => [keyOf(object.metadata), object]));
     this.#objects = new Map([...objects].map(([kind, list]) => [kind, byKey(list)]));
   }
 
-  /** The objects of a kind that belong to an application. */
+  /** Returns an application's objects of one kind. */
   of<T extends KubeObject>(kind: Kind, { namespace, name }: AppRef): T[] {
     return this.all<T>(kind).filter(
       ({ metadata }) => metadata.namespace === namespace && metadata.labels?.[APP_LABEL] === name,
@@ -56,7 +56,7 @@ export class ClusterView {
   }
 
   #of<T extends KubeObject>(kind: Kind): ReadonlyMap<string, T> | undefined {
-    // The objects of a kind are of the type of that kind: the API server answers by type.
+    // The cast is safe, because the objects are stored by kind.
     return this.#objects.get(kind) as ReadonlyMap<string, T> | undefined;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What is written to a cluster for one application. Every write carries the identity and version of what it
- * was decided on, as they stood in the view of its round.
+ * The writes to the cluster for one application. Each has the UID and resource version from the reconciliation's
+ * snapshot as its precondition.
  */
 import { defined } from '../../base/defined.ts';
 import { isCopied } from '../../routing/hand-over/copied-table.ts';
@@ -30,7 +30,7 @@ export interface ClusterWritesInput {
   readonly images: Images;
   readonly sessions: AppSessions;
   readonly computed: RoundCache;
-  /** Milliseconds since the epoch. */
+  /** Returns the time in ms since the epoch. */
   readonly now: () => number;
 }
 
@@ -39,7 +39,7 @@ export class ClusterWrites {
   readonly #namespace: string;
   readonly #name: string;
   readonly #database: DatabaseWrites;
-  /** Owner tables as they were written here, by the name of their object: several may follow from one step. */
+  /** The owner tables written so far, by ConfigMap name. One step can write several in a row. */
   readonly #written = new Map<string, ConfigMap>();
 
   constructor(input: ClusterWritesInput) {
@@ -99,7 +99,8 @@ export class ClusterWrites {
     const live = this.#live(found.manifest);
     const next = live === undefined ? withoutPods(found) : keepingReplicas(found.manifest, live);
     if (await this.#database.replace(next, live)) return;
-    // Made by an apply too: a key that was given by a plain create could never be dropped again.
+    // New objects are also created with server-side apply, because a later apply could never remove a field that a
+    // plain create had set.
     const precondition = live === undefined ? ABSENT : identityOf(live);
     await this.#input.client.apply({ ...next, metadata: { ...next.metadata, ...precondition } });
   }
@@ -126,7 +127,7 @@ export class ClusterWrites {
     });
   }
 
-  /** Says of a pod whose node does not answer that it has failed, as the cluster does once a node is removed. */
+  /** Marks a pod on an unreachable node as failed, as Kubernetes does once the node is deleted. */
   async #giveUp(name: string): Promise<void> {
     const { view, client } = this.#input;
     const ref = { namespace: this.#namespace, name };
@@ -153,7 +154,9 @@ export class ClusterWrites {
     await this.#writeTable({ table, reason }, undefined);
   }
 
-  /** @param version of the table that it was made from; by default of what the view has */
+  /**
+   * @param version the resource version of the table that this one was derived from; by default the one in the snapshot
+   */
   async #writeTable(next: WrittenTable, version: string | undefined): Promise<string | undefined> {
     const { client } = this.#input;
     const { service } = next.table;
@@ -199,8 +202,9 @@ export class ClusterWrites {
 }
 
 /**
- * Nothing can fence a write that makes an object. One that arrives late would bring back a service that was removed, with its old
- * code. So a service's Deployment is made paused and with another mark, and the next round starts it by a write with its identity.
+ * No precondition can fence a create, so a delayed one could bring back a removed service with its old code. A
+ * service's Deployment is therefore created paused and with a dummy hash annotation. The next reconciliation unpauses
+ * it with a write that has its UID as a precondition.
  */
 function withoutPods({ manifest: next, phase }: WantedObject): Manifest {
   if (next.kind !== 'Deployment' || phase !== 'services') return next;
@@ -209,7 +213,7 @@ function withoutPods({ manifest: next, phase }: WantedObject): Manifest {
   return { ...next, metadata: { ...next.metadata, annotations }, spec };
 }
 
-/** An autoscaler's number stays: a number that is no longer named would fall back to 1. */
+/** Keeps the replica count that an autoscaler has set. Dropping the field from an apply would reset it to 1. */
 function keepingReplicas(next: Manifest, live: KubeObject): Manifest {
   if (next.kind !== 'Deployment') return next;
   const { replicas } = (live as Deployment).spec;
@@ -217,12 +221,14 @@ function keepingReplicas(next: Manifest, live: KubeObject): Manifest {
 }
 
 /**
- * The precondition that there is no such object: no object ever has this version. Server-side apply makes
- * an object that is not there whatever its version, and refuses (409) one that is there with another.
+ * A precondition that the object does not exist. No object ever has this version. Server-side apply creates a missing
+ * object whatever the version, and rejects (409) the write if the object exists with another one.
  */
 const ABSENT = { resourceVersion: '1' };
 
-/** The precondition that it is this object, in this version. Without the UID an apply would make one that is gone anew. */
+/**
+ * Returns a precondition for this exact object and version. Without the UID, an apply would recreate a deleted object.
+ */
 function identityOf(live: KubeObject): { resourceVersion?: string; uid?: string } {
   const { uid } = live.metadata;
   return { ...versionOf(live), ...(uid === undefined ? {} : { uid }) };

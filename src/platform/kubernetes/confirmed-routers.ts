@@ -1,29 +1,29 @@
 /**
- * Which routers are known to work by what is published. One is asked until it does, and again only when it
- * is another one or has to work by something else: at rest nobody is asked.
+ * Tracks which routers are confirmed to use the published configuration. A router is polled until it does, and again
+ * only after it restarts or the configuration changes. A stable application causes no requests.
  */
 import { restartDelay, type Backoff } from '../../base/backoff.ts';
 import type { RouterState } from '../../routing/router/router-state.ts';
 import { conditionOf, type Pod } from './observe/kinds.ts';
 import { routingLack, type ExpectedRouting } from './observe/routing-lack.ts';
 
-/** Before routers are asked once more: a table is in force within a few tenths of a second; ms. */
+/** The initial polling interval, in ms. Routers usually apply a table within a few tenths of a second. */
 const QUICK = 150;
-/** How often that is done; then pauses grow. */
+/** The number of polls at that interval before backoff starts. */
 const QUICK_TIMES = 40;
 const SLOW: Backoff = { first: 300, most: 5_000 };
 
 interface Known {
-  /** What each router is known to work by, by its life. */
+  /** The configuration that each router is confirmed to use, by run id. */
   readonly confirmed: ReadonlyMap<string, string>;
-  /** How often in a row some router lacked something. */
+  /** The number of consecutive polls in which some router was behind. */
   readonly asked: number;
 }
 
 export interface RouterQuestion {
-  /** `namespace/name` of the App. */
+  /** The App's `namespace/name`. */
   readonly app: string;
-  /** Those that users are sent to. */
+  /** The routers that receive traffic. */
   readonly routers: readonly Pod[];
   readonly expected: ExpectedRouting;
   readonly ask: (router: Pod) => Promise<RouterState | undefined>;
@@ -32,7 +32,7 @@ export interface RouterQuestion {
 export class ConfirmedRouters {
   readonly #known = new Map<string, Known>();
 
-  /** What routers lack, a sentence each; none when all work as expected. */
+  /** Returns one sentence for each router that is behind the expected configuration. */
   async lacks({ app, routers, expected, ask }: RouterQuestion): Promise<string[]> {
     const before = this.#known.get(app);
     const wanted = JSON.stringify(expected);
@@ -56,19 +56,22 @@ export class ConfirmedRouters {
     return lacks;
   }
 
-  /** How long to wait before routers that lack something are asked again; ms. */
+  /** Returns the delay before routers that are behind are polled again, in ms. */
   pause(app: string): number {
     const { asked = 0 } = this.#known.get(app) ?? {};
     return asked <= QUICK_TIMES ? QUICK : restartDelay(asked - QUICK_TIMES, SLOW);
   }
 
-  /** The application is gone. */
+  /** Drops the state of a deleted application. */
   forget(app: string): void {
     this.#known.delete(app);
   }
 }
 
-/** A router whose container was started again, or that was not ready in between, may have to learn everything anew. */
+/**
+ * Returns a run id for a router. One that has restarted or has been unready may have to sync its state again, so both
+ * change the id.
+ */
 function lifeOf(router: Pod): string {
   const { uid = '' } = router.metadata;
   const restarts = (router.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount);

@@ -1,6 +1,7 @@
 /**
- * Keeps a connection open to each of some processes, and says when one has ended: a process that dies takes its
- * connections with it, which is known at once and costs nothing before. What it means is for others to find out.
+ * Keeps an idle TCP connection to each of several processes and reports when one closes. The kernel closes the
+ * connections of a process that dies, so this detects a crash immediately and without polling. The caller finds out why
+ * it closed.
  */
 import { connect, type Socket } from 'node:net';
 
@@ -13,12 +14,12 @@ export class ConnectionWatch {
   readonly #sockets = new Map<string, Socket>();
   readonly #ended: () => void;
 
-  /** @param ended is called when a connection that was made has ended */
+  /** @param ended called when an established connection closes */
   constructor(ended: () => void) {
     this.#ended = ended;
   }
 
-  /** From now on these, by a name for each life of a process; connections that ended are made again. */
+  /** Sets the processes to watch, keyed by run id, and reopens connections that have closed. */
   follow(places: ReadonlyMap<string, Place>): void {
     for (const [name, socket] of this.#sockets) {
       if (places.has(name)) continue;
@@ -33,9 +34,9 @@ export class ConnectionWatch {
     let wasMade = false;
     this.#sockets.set(name, socket);
     socket.once('connect', () => (wasMade = true));
-    // Nobody may listen there yet; that it ended is told by the next event.
+    // The process may not be listening yet. The `close` event that follows handles the error.
     socket.on('error', () => undefined);
-    // Whoever ends says so before it closes, and what it may still say does not matter.
+    // Discard any data, and close our side as soon as the peer closes its side.
     socket.once('end', () => socket.destroy()).resume();
     socket.once('close', () => {
       if (this.#sockets.get(name) !== socket) return;

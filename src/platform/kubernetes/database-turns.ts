@@ -1,25 +1,25 @@
 /**
- * Databases of different applications are replaced one after the other: an upgrade of Holdfast concerns all of them, and what
- * is wrong with it should meet one. A controller that takes over begins anew.
+ * Lets only one application at a time replace its database server. A Holdfast upgrade affects all of them, and a faulty
+ * one should break only the first. The state is in memory, so a new leader starts over.
  */
 import { defined } from '../../base/defined.ts';
 import type { DatabaseObservation } from '../observation.ts';
 
-/** One that does not come back is no reason to hold the others back for ever; ms. */
+/** How long one application may hold up the others, in ms. */
 const LONGEST_TURN = 600_000;
 
 export class DatabaseTurns {
   readonly #wake: (app: string) => void;
   readonly #waiting = new Set<string>();
-  /** `isDown`: the server from before was seen to be gone. */
+  /** `isDown` records that the old server was seen to stop. */
   #holder: { readonly app: string; readonly since: number; isDown: boolean } | undefined;
 
-  /** @param wake asks for another round of an application that has waited */
+  /** @param wake requests a reconciliation of an application that was waiting */
   constructor(wake: (app: string) => void) {
     this.#wake = wake;
   }
 
-  /** What a round sees of the application's database, with a reason to wait while it is another one's turn. */
+  /** Returns the observation, with a reason to wait added while it is another application's turn. */
   seen(app: string, database: DatabaseObservation, now: number): DatabaseObservation {
     if (database.trial === undefined) this.#follow(app, database.state === 'ready');
     if (database.trial?.state !== 'passed') return database;
@@ -28,7 +28,7 @@ export class DatabaseTurns {
     return { ...database, ...defined({ held: other === undefined ? undefined : reason }) };
   }
 
-  /** @returns whose turn it is instead */
+  /** @returns the application whose turn it is, if that is another one */
   #take(app: string, now: number): string | undefined {
     const isOver = this.#holder === undefined || now - this.#holder.since > LONGEST_TURN;
     if (isOver) this.#holder = { app, since: now, isDown: false };

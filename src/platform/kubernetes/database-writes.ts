@@ -1,4 +1,4 @@
-/** What is written to a cluster for the database of an application beside its objects. */
+/** The database writes that are more than applying a rendered object. */
 import { valueAt } from '../../base/raw-value.ts';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { RESOURCE_TYPES, versionOf, type KubeObject } from '../../kube/kube-object.ts';
@@ -19,7 +19,7 @@ export interface DatabaseWritesInput {
   readonly object: AppObject;
 }
 
-/** How long the lease may take to be changed; ms. */
+/** The timeout for changing the lease, in ms. */
 const ANSWER_TIMEOUT = 5_000;
 
 export class DatabaseWrites {
@@ -32,7 +32,7 @@ export class DatabaseWrites {
     this.#ref = { namespace, name };
   }
 
-  /** @returns whether the object is one that is changed in a way of its own, and that was done */
+  /** @returns true if the object needs special handling, which has then been done */
   async apply(
     { object, name }: { readonly object: string; readonly name: string },
     wanted: ClusterPrepared,
@@ -48,7 +48,10 @@ export class DatabaseWrites {
     return true;
   }
 
-  /** @returns whether the StatefulSet can't become the next one by an apply, and what comes before that was done */
+  /**
+   * @returns true if an apply cannot turn the StatefulSet into `next`, in which case the next preparatory write has
+   * been made
+   */
   async replace(next: Manifest, live: KubeObject | undefined): Promise<boolean> {
     if (live === undefined || !isAnotherSet(next, live)) return false;
     const [more, less] = [replicasOf(live), replicasOf(next)];
@@ -57,14 +60,14 @@ export class DatabaseWrites {
     return true;
   }
 
-  /** Made once for each way in which a server is wanted. */
+  /** Creates the preflight Job, once for each desired server configuration. */
   async #try(wanted: ClusterPrepared, inForce: ClusterPrepared): Promise<void> {
     const { view, object, client } = this.#input;
     const job = trialJob({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
     if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
   }
 
-  /** The server that takes writes hands over to it. */
+  /** Requests a switchover to `successor`. */
   async #askToFollow(successor: string): Promise<void> {
     const { client, view } = this.#input;
     const lease = leaseOf(view, this.#ref);
@@ -73,13 +76,16 @@ export class DatabaseWrites {
     if (lease !== undefined) await store.change(lease, { wanted: successor }, limit);
   }
 
-  /** While they are there, the one that goes on alone stays as it is. */
+  /** Scales down first, so that the server that remains is not changed while the others are still running. */
   async #endServers(live: KubeObject, replicas: number): Promise<void> {
     const patch = { metadata: versionOf(live), spec: { replicas } };
     await this.#input.client.mergePatch(RESOURCE_TYPES.StatefulSet, live.metadata, patch);
   }
 
-  /** The claims of a StatefulSet can't be changed: it goes, its pod stays, and the one that is made anew takes it over. */
+  /**
+   * A StatefulSet's volume claim templates are immutable, so it is deleted with its pod orphaned. The new StatefulSet
+   * adopts the pod.
+   */
   async #replaceSet({ metadata }: KubeObject): Promise<void> {
     if (metadata.deletionTimestamp !== undefined) return;
     const { uid = '', resourceVersion = '' } = metadata;
@@ -99,7 +105,7 @@ export class DatabaseWrites {
     });
   }
 
-  /** A pod whose annotations change gets its Secrets as they are now, not a minute later. */
+  /** Changing a pod's annotations makes the kubelet refresh its mounted Secrets now instead of up to a minute later. */
   async #handOverAccounts(name: string): Promise<void> {
     const { view, client } = this.#input;
     const ref = { namespace: this.#ref.namespace, name };
@@ -114,7 +120,7 @@ export class DatabaseWrites {
     await client.mergePatch(RESOURCE_TYPES.Pod, ref, { metadata });
   }
 
-  /** Its StatefulSet makes it anew; a primary hands over before it ends. */
+  /** Deletes a server's pod, which the StatefulSet then recreates. A primary does a switchover before it stops. */
   async endServer(name: string): Promise<void> {
     const ref = { namespace: this.#ref.namespace, name };
     const { uid } = this.#input.view.get('Pod', ref)?.metadata ?? {};
@@ -126,7 +132,10 @@ function replicasOf(set: KubeObject): number {
   return (set as StatefulSet).spec.replicas ?? 1;
 }
 
-/** By what can't be changed of one that is there, or not by an apply: the settings of another strategy would stay. */
+/**
+ * Returns whether an immutable field differs. The update strategy counts as one, because an apply would leave the old
+ * strategy's settings behind.
+ */
 function isAnotherSet(next: Manifest, live: KubeObject): boolean {
   if (next.kind !== 'StatefulSet') return false;
   return (
@@ -137,7 +146,7 @@ function isAnotherSet(next: Manifest, live: KubeObject): boolean {
   );
 }
 
-/** Kubernetes writes it down also where nobody has named it. */
+/** Kubernetes fills in this default when no strategy is given. */
 function strategyOf(set: KubeObject): unknown {
   return valueAt(set, 'spec', 'updateStrategy', 'type') ?? 'RollingUpdate';
 }

@@ -1,20 +1,20 @@
 /**
- * While a namespace is being removed its objects vanish one after the other, and none can be made again:
- * what is told of them is passed over, so that nobody tries with every one of them.
+ * Pauses reconciliation in a terminating namespace. Its objects are deleted one by one and cannot be recreated, so
+ * without the pause every deletion would trigger a futile attempt.
  */
 import { isNamespaceEnding } from '../../kube/kube-error.ts';
 
-/** How soon it is looked again; ms. */
+/** The length of the pause, in ms. */
 const REST = 10_000;
 
 export interface EndingNamespacesOptions {
-  /** Milliseconds on a clock that never goes back. */
+  /** Returns the time in ms on a monotonic clock. */
   readonly now: () => number;
-  /** Hears once of each application that is left alone. */
+  /** Called once for each application that is paused. */
   readonly tell: (app: string) => void;
 }
 
-/** An application: the `namespace/name` of its App and its UID, which is undefined when there is none. */
+/** An App's `namespace/name`, and its UID, which is undefined if the App does not exist. */
 export interface KnownApp {
   readonly key: string;
   readonly uid: string | undefined;
@@ -22,14 +22,17 @@ export interface KnownApp {
 
 export class EndingNamespaces {
   readonly #options: EndingNamespacesOptions;
-  /** By key: which application, and until when it is left alone. */
+  /** The UID of each paused App and the end of its pause, by key. */
   readonly #resting = new Map<string, { readonly uid: string; readonly until: number }>();
 
   constructor(options: EndingNamespacesOptions) {
     this.#options = options;
   }
 
-  /** Looks at an application if it is not left alone. @returns what `look` does: when to look again, in ms */
+  /**
+   * Calls `look` unless the application is paused.
+   * @returns the delay until the next reconciliation, in ms
+   */
   async look({ key, uid }: KnownApp, look: () => Promise<number | undefined>): Promise<number | undefined> {
     const { now, tell } = this.#options;
     const resting = this.#resting.get(key);

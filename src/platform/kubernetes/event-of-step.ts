@@ -1,8 +1,8 @@
-/** Which steps are worth an Event, and how it reads. Pure. */
+/** Maps steps to Kubernetes Events. Pure. */
 import { describeStep, type ClusterStep, type ReleaseStep } from '../step.ts';
 import type { AppEvent } from './events.ts';
 
-/** Undefined for what goes on all the time. */
+/** Returns undefined for routine steps. */
 export function eventOf(step: ReleaseStep | ClusterStep): AppEvent | undefined {
   const note = describeStep(step);
   switch (step.kind) {

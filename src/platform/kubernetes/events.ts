@@ -1,28 +1,31 @@
-/** Kubernetes Events about an App: what `kubectl describe` shows, and nothing depends on. */
+/** Writes Kubernetes Events about an App. They are only for `kubectl describe`; nothing depends on them. */
 import { randomBytes } from 'node:crypto';
 import type { KubeClient } from '../../kube/kube-client.ts';
 import type { Manifest } from './objects/manifest.ts';
 import type { AppObject } from './observe/kinds.ts';
 
 export interface AppEvent {
-  /** One word in upper camel case. */
+  /** One word in UpperCamelCase. */
   readonly reason: string;
   readonly action: string;
   readonly note: string;
   readonly type: 'Normal' | 'Warning';
 }
 
-/** Longest note that the API server takes, in bytes. */
+/** The longest note that the API server accepts, in bytes. */
 const LONGEST = 1_000;
 
-/** A character that would be cut in two is left out. */
+/** Truncates at a character boundary. */
 function shortened(note: string): string {
   const bytes = Buffer.from(note);
   if (bytes.length <= LONGEST) return note;
   return new TextDecoder().decode(bytes.subarray(0, LONGEST), { stream: true });
 }
 
-/** @param controller the name of the process that reports. @throws when it can't be written */
+/**
+ * @param controller the name of the reporting process
+ * @throws when the Event cannot be written
+ */
 export async function writeEvent(
   client: KubeClient,
   { apiVersion, kind, metadata }: AppObject,

@@ -1,4 +1,7 @@
-/** What follows from the answers of instances that hand sessions over: whom to ask, who is still there, and what of it a round decides on. */
+/**
+ * Interprets the responses of instances with handoff: which instances to poll, which are still alive, and which
+ * reported fields the planner depends on.
+ */
 import { inUrl } from '../../base/host-and-port.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import type { Heard, Listened } from '../../routing/hand-over/session-watch.ts';
@@ -25,7 +28,10 @@ export function listenedTo(
   return [{ id, service, host, life: incarnation, url: `http://${inUrl(host)}:${PORTS.sessions}`, token }];
 }
 
-/** A pod that was given up on a node that does not answer, and answers all the same: it has what others are to get. */
+/**
+ * Treats a pod that was given up on an unreachable node, but still responds, as draining. It holds sessions that can
+ * still be handed off.
+ */
 export function stillThere(instance: InstanceObservation, heard: Heard | undefined): InstanceObservation {
   const { id, state, mayRun } = instance;
   if (state !== 'dead' || mayRun !== true || heard === undefined) return instance;
@@ -33,19 +39,19 @@ export function stillThere(instance: InstanceObservation, heard: Heard | undefin
   return isHeard ? { ...instance, state: 'leaving' } : instance;
 }
 
-/** Until an instance has said who it is, it may be the one of its name. */
+/** Until an instance has reported its run id, it is assumed to be the member with its name. */
 export function isMember({ id, state, session }: InstanceObservation, member: Member): boolean {
   if (state === 'dead' || session === undefined) return false;
   const { member: own } = session;
   return own === undefined ? id === member.id : own.incarnation === member.incarnation;
 }
 
-/** Of whoever got the address of a pod that is gone, nothing is believed. */
+/** Ignores a response from another process that has been given a deleted pod's IP address. */
 export function answerOf(id: string, heard: Heard | undefined): Heard['answer'] {
   return heard?.answer?.instance === id ? heard.answer : undefined;
 }
 
-/** Undefined for an instance that no table means any more: another one has its name, or nothing but that is left. */
+/** Returns undefined for an instance whose run has ended, even if its pod or its name still exists. */
 export function sessionOf(
   { id, host, port }: InstanceObservation,
   heard: Heard,
@@ -54,7 +60,8 @@ export function sessionOf(
   const answer = answerOf(id, heard);
   const incarnation = answer?.incarnation ?? members.find((member) => member.id === id)?.incarnation;
   if (incarnation !== undefined && byIncarnation.get(incarnation) === 'ended') return undefined;
-  // Whoever takes over from one that may live after all waits until that one may not answer any more.
+  // A refused connection counts as unresponsive, not as dead. The successor of an instance that may be alive must wait
+  // until that instance is no longer allowed to respond.
   const isSilent = heard.isSilent || heard.isRefused === true;
   if (answer === undefined) return { isSilent };
   const url = `http://${inUrl(host)}:${PORTS.sessions}`;
@@ -62,7 +69,9 @@ export function sessionOf(
   return { isSilent, answer, member: { id, incarnation: answer.incarnation, url, http } };
 }
 
-/** Of what rounds decide on; not of what changes with every write. */
+/**
+ * Returns a digest of the fields that the planner depends on. It leaves out those that change with every session write.
+ */
 export function digestOf(heard: ReadonlyMap<string, Heard>): string {
   return JSON.stringify(
     [...heard].map(([id, { isSilent, isRefused, answer }]) => {

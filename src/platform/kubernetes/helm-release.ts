@@ -1,6 +1,7 @@
 /**
- * What a release of Helm wants an App to be. Helm 3 changes an App by the difference between two releases, so that what a failed one had set
- * stays. The chart therefore says all of it in an annotation, which differs with each release; the controller takes it over once.
+ * Adopts the spec of a Helm release. Helm 3 patches an App with the difference between two releases, so values that a
+ * failed release set would remain. The chart therefore puts the whole spec in an annotation that differs for each
+ * release, and the controller adopts it once.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeClient } from '../../kube/kube-client.ts';
@@ -9,7 +10,10 @@ import { digest } from './objects/manifest.ts';
 import { ANNOTATIONS } from './objects/names.ts';
 import type { AppObject } from './observe/kinds.ts';
 
-/** The spec of a release that was not taken over yet. One that can't be read is none: the spec itself counts then. */
+/**
+ * Returns the spec of a release that has not been adopted yet. An unreadable annotation is ignored, and the App's own
+ * spec applies.
+ */
 export function untakenRelease({
   metadata: { annotations = {} },
 }: AppObject): { spec: object; mark: string } | undefined {
@@ -30,7 +34,10 @@ function specIn(text: string): object | undefined {
   }
 }
 
-/** @returns whether the App was changed by that. @throws a conflict when it has changed since it was read */
+/**
+ * @returns whether the App was changed
+ * @throws a conflict when the App has changed since it was read
+ */
 export async function takeRelease(client: KubeClient, app: AppObject): Promise<boolean> {
   const release = untakenRelease(app);
   if (release === undefined) return false;

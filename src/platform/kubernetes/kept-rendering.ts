@@ -1,8 +1,11 @@
-/** Objects that are rendered anew only when something has changed that was asked of the surroundings for them. */
+/**
+ * Memoizes a render function. It records what the function reads from the render context, and renders again only when
+ * one of those values has changed.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import type { Surroundings } from './objects/application-objects.ts';
 
-/** Whether what was asked has the same answer in these surroundings. */
+/** Returns whether a recorded read gives the same result in this context. */
 type Holds = (around: Surroundings) => boolean;
 
 interface Kept<Result> {
@@ -11,7 +14,7 @@ interface Kept<Result> {
   readonly asked: readonly Holds[];
 }
 
-/** So that no function of the surroundings is left unwatched. */
+/** Makes the compiler check that every function of the context is tracked. */
 type FunctionKeys = {
   [Key in keyof Surroundings]-?: Surroundings[Key] extends (...args: never) => unknown ? Key : never;
 }[keyof Surroundings];
@@ -20,12 +23,12 @@ export class KeptRendering<Result> {
   readonly #render: (around: Surroundings) => Result;
   #kept: readonly Kept<Result>[] = [];
 
-  /** @param render takes nothing that may change from elsewhere than the surroundings that it is given */
+  /** @param render must read everything that can change from the context that it is given */
   constructor(render: (around: Surroundings) => Result) {
     this.#render = render;
   }
 
-  /** @param values all of the surroundings but their functions, as a text */
+  /** @param values the context without its functions, serialized */
   in(around: Surroundings, values: string): Result {
     const known = this.#kept.find(
       (one) => one.values === values && one.asked.every((holds) => holds(around)),
@@ -38,7 +41,7 @@ export class KeptRendering<Result> {
       asked.push((now) => isDeepStrictEqual(ask(now), answer));
       return answer;
     };
-    // What is made by chance is made anew in each round, until it is stored.
+    // A result with random values is not cached, so they are generated again until they have been stored.
     const byChance = (made: string): string => {
       isByChance = true;
       return made;
@@ -51,7 +54,7 @@ export class KeptRendering<Result> {
       certificate: () => byChance(around.certificate()),
     };
     const result = this.#render({ ...around, ...watched });
-    // A release that is rolled back comes back to the one before.
+    // The previous result is kept too, because a rollback returns to it.
     if (!isByChance) this.#kept = [{ result, values, asked }, ...this.#kept.slice(0, 1)];
     return result;
   }

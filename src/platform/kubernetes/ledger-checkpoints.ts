@@ -1,4 +1,4 @@
-/** Keeps the checkpoints of a ledger in its ConfigMap, with a key for each log. */
+/** Stores a ledger's checkpoints in its ConfigMap, with one key for each log. */
 import type { CheckpointChange, CheckpointStore } from '../../ledger/checkpoint-store.ts';
 import { MOST_LOGS_ON_A_CLUSTER } from '../../ledger/limits.ts';
 import { inClusterConnection, type Environment } from '../../kube/connection.ts';
@@ -8,13 +8,19 @@ import { RESOURCE_TYPES } from '../../kube/kube-object.ts';
 import { ANNOTATIONS } from './objects/names.ts';
 import type { ConfigMap } from './observe/kinds.ts';
 
-/** Both limit the writes to the API server. */
+/** These two intervals limit the rate of writes to the API server. */
 const SAVE_EVERY_MS = 5_000;
 const SAVE_GAP_MS = 500;
-/** The controller and the other process also change the ConfigMap, which need not concern the same logs. */
+/**
+ * The controller and the other ledger process also write to the ConfigMap, so a conflict may be about other keys and is
+ * retried.
+ */
 const TRIES = 5;
 
-/** @param name of the ConfigMap, in the pod's own namespace. @throws UserError outside of a pod */
+/**
+ * @param name the name of the ConfigMap in the pod's namespace
+ * @throws UserError outside of a pod
+ */
 export async function podCheckpoints(env: Environment, name: string): Promise<CheckpointStore> {
   const client = new KubeClient(await inClusterConnection(env), {
     userAgent: 'holdfast-ledger',

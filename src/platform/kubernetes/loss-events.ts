@@ -1,4 +1,7 @@
-/** Without handoff, an instance that dies takes its sessions along, often without any step of the controller. The status shows it. Pure. */
+/**
+ * Derives Events about lost sessions from two successive statuses. Without handoff, an instance that dies loses its
+ * sessions, often without any controller step that could report it. Pure.
+ */
 import type { AppEvent } from './events.ts';
 
 interface ReportedInstance {
@@ -12,12 +15,12 @@ interface ReportedInstance {
 interface ReportedService {
   readonly name: string;
   readonly stateful: boolean;
-  /** Of a service with handoff, whose losses are reported with the owner table that goes on without them. */
+  /** Present for a service with handoff, whose losses are reported when the owner table is published. */
   readonly copies?: object;
   readonly instances: readonly ReportedInstance[];
 }
 
-/** A Warning for each instance that had users and has stopped without a drain. */
+/** Returns a Warning for each instance that had users and stopped without a drain. */
 export function lossEvents(before: readonly ReportedService[], now: readonly ReportedService[]): AppEvent[] {
   return before.flatMap(({ name, stateful, copies, instances }) => {
     const service = now.find((one) => one.name === name);

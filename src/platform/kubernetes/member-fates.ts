@@ -1,4 +1,7 @@
-/** What becomes of the members of owner tables: in which pods they were heard, whether they still live there, and since when they are missing. */
+/**
+ * Tracks the liveness of owner table members: which pod each one responded from, whether it still runs there, and since
+ * when it has been missing.
+ */
 import type { Heard } from '../../routing/hand-over/session-watch.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import type { InstanceObservation } from '../observation.ts';
@@ -6,22 +9,25 @@ import { answerOf, isMember, type Fates } from './heard-instances.ts';
 import type { Pod } from './observe/kinds.ts';
 import { fatesOf, serviceContainer, type HeardLife } from './observe/session-fates.ts';
 
-/** Whoever is missing may still be alive for so long; ms. Longer than second owners wait for an owner. */
+/**
+ * How long a missing member is assumed to be possibly alive, in ms. This is longer than a backup owner waits for an
+ * owner.
+ */
 const MISSING_MS = 5_000;
 
 type Answer = NonNullable<Heard['answer']>;
 
 export class MemberFates {
-  /** By incarnation. */
+  /** The last sighting of each run id. */
   readonly #lives = new Map<string, HeardLife>();
-  /** The last answer from each pod, by its uid; to tell a new one from the old. */
+  /** The last response from each pod, by UID, which is used to recognize a new response. */
   readonly #answers = new Map<string, Answer>();
-  /** Since when members of tables are missing, by incarnation. */
+  /** Since when each missing member has been missing, by run id. */
   readonly #missing = new Map<string, number>();
 
   /**
-   * Takes in which incarnations were heard in which pods.
-   * @param members of all tables; whoever is none, and not heard any more, does not matter
+   * Records which run ids responded from which pods.
+   * @param members the members of all tables; other run ids are forgotten once they stop responding
    */
   note(heard: ReadonlyMap<string, Heard>, pods: readonly Pod[], members: readonly Member[]): void {
     for (const pod of pods) {
@@ -39,7 +45,7 @@ export class MemberFates {
     );
   }
 
-  /** An incarnation that follows another one in a pod is one start later, though nobody has said so yet. */
+  /** A new run id in the same pod implies a restart, even if the API server has not reported it yet. */
   #restartsOf(pod: Pod, { incarnation }: Answer): number {
     const restarts = serviceContainer(pod)?.restartCount ?? 0;
     const before = this.#answers.get(pod.metadata.uid ?? '')?.incarnation ?? '';
@@ -52,14 +58,17 @@ export class MemberFates {
       for (const incarnation of known.keys()) if (!named.has(incarnation)) known.delete(incarnation);
   }
 
-  /** @param present ids of the instances that are there */
+  /** @param present the ids of the instances that are not dead */
   of(members: readonly Member[], pods: readonly Pod[], present: ReadonlySet<string>): Fates {
     const latest = new Map([...this.#answers].map(([uid, { incarnation }]) => [uid, incarnation]));
     const input = { members, pods, present, lives: this.#lives, latest, now: performance.now() };
     return { members, byIncarnation: fatesOf(input) };
   }
 
-  /** Members that no instance is any more, and who may be alive. Who has been missing for long is not there. */
+  /**
+   * Returns the members that match no instance but may be alive. A member that has been missing for long counts as
+   * gone.
+   */
   missing({ members, byIncarnation }: Fates, instances: readonly InstanceObservation[]): Member[] {
     const now = performance.now();
     return members.filter((member) => {

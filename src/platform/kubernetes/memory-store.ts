@@ -1,7 +1,7 @@
 /**
- * What the controller remembers of an application, in a ConfigMap of its own: the specs in force and
- * accepted, and one that was refused. Specs are kept as they were written, and read like any other. What
- * was asked for by hand stands in the App's annotations, where `kubectl` can see it.
+ * Persists the controller's state for one application in a ConfigMap: the active spec, the last known good spec, and
+ * the hash of a rejected one. Specs are stored as the user wrote them and parsed like any other. Manual overrides are
+ * in the App's annotations, where `kubectl` shows them.
  */
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
@@ -14,11 +14,11 @@ import { ANNOTATIONS, labelsOf, namesOf } from './objects/names.ts';
 import type { AppObject, ConfigMap } from './observe/kinds.ts';
 import { rememberedData, rememberedValue } from './remembered-data.ts';
 
-/** How many accepted specs are kept for `rollback`. */
+/** The number of known good specs that are kept for `rollback`. */
 const HISTORY = 5;
 
 export interface PastRelease {
-  /** RFC 3339. */
+  /** An RFC 3339 timestamp. */
   readonly at: string;
   readonly spec: unknown;
 }
@@ -26,18 +26,21 @@ export interface PastRelease {
 export interface MemoryInput {
   readonly client: KubeClient;
   readonly object: AppObject;
-  /** What `object.spec` comes to; undefined when it can't be used. */
+  /** The parsed `object.spec`, or undefined if it is invalid. */
   readonly wanted: App | undefined;
   readonly memory: ConfigMap | undefined;
   readonly owner: OwnerReference;
   readonly now: () => number;
-  /** What a spec comes to. @throws UserError */
+  /**
+   * Parses a spec.
+   * @throws UserError
+   */
   readonly parse: (spec: unknown) => App;
 }
 
 export class MemoryStore implements SettingsStore {
   readonly #input: MemoryInput;
-  /** What each application that was read was read from. */
+  /** The spec that each application was parsed from. */
   readonly #specs = new Map<App, unknown>();
   readonly #apps = new Map<string, App | undefined>();
 
@@ -96,7 +99,10 @@ export class MemoryStore implements SettingsStore {
     return typeof contracting === 'string' ? { contracting } : {};
   }
 
-  /** The same value for the same spec, so that "in force is what is wanted" can be seen. */
+  /**
+   * Returns the same object for equal specs, so that callers can compare the active and the desired application by
+   * identity.
+   */
   #read(key: 'inForce' | 'accepted'): App | undefined {
     if (!this.#apps.has(key))
       this.#apps.set(key, this.#appOf(rememberedValue(this.#input.memory?.data?.[key])));
@@ -118,15 +124,15 @@ export class MemoryStore implements SettingsStore {
   }
 }
 
-/** The specs with which everything was ready, the latest last. */
+/** Returns the known good specs, oldest first. */
 export function historyOf(memory: ConfigMap | undefined): readonly PastRelease[] {
   const history = rememberedValue(memory?.data?.['history']);
   return Array.isArray(history) ? history.filter(isRelease) : [];
 }
 
 /**
- * Numbers asked for by hand: each holds until the file changes its mind about that service, and that is in force.
- * @param apps what is wanted, and what is in force
+ * Returns the manual scale overrides. An override lasts until a spec that changes the service's bounds becomes active.
+ * @param apps the desired and the active application
  */
 export function scaleOf(object: AppObject, apps: readonly (App | undefined)[]): Record<string, number> {
   const wishes = mapIn(object.metadata.annotations?.[ANNOTATIONS.scale]);
@@ -139,7 +145,7 @@ export function scaleOf(object: AppObject, apps: readonly (App | undefined)[]): 
   return Object.fromEntries(valid) as Record<string, number>;
 }
 
-/** A wish, and the bounds that the file had then. */
+/** A scale override, and the service's bounds at the time it was made. */
 export interface ScaleWish {
   readonly count: number;
   readonly min: number;
@@ -154,13 +160,13 @@ function isRelease(value: unknown): value is PastRelease {
   return typeof value === 'object' && value !== null && 'at' in value && 'spec' in value;
 }
 
-/** Empty when there is none, or when it was damaged by hand. */
+/** Returns an empty map if the annotation is missing or corrupt. */
 function mapIn(text: string | undefined): Readonly<Record<string, unknown>> {
   const value = rememberedValue(text);
   return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
 }
 
-/** Undefined for what an earlier version of Holdfast could read and this one can't. */
+/** Returns undefined for a spec that an earlier Holdfast version accepted and this one rejects. */
 function readable(spec: unknown, parse: MemoryInput['parse']): App | undefined {
   try {
     return parse(spec);

@@ -1,4 +1,4 @@
-/** What outlives the rounds of an application, by its key. */
+/** Holds state that outlives a reconciliation, by App key. */
 export class PerApp<Kept> {
   readonly #make: () => Kept;
   readonly #kept = new Map<string, Kept>();

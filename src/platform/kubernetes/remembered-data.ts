@@ -1,19 +1,20 @@
 /**
- * What is remembered of an application, as the entries of a ConfigMap, which holds 1 MiB. Entries are plain JSON as long as
- * they fit, for people and for older versions of Holdfast; then they are compressed, and last the oldest releases go. Pure.
+ * Encodes the controller's state as the data of a ConfigMap, which is limited to 1 MiB. Entries stay plain JSON while
+ * they fit, so that people and older Holdfast versions can read them. Beyond that they are compressed, and as a last
+ * resort the oldest releases are dropped. Pure.
  */
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 
-/** What a ConfigMap holds, less its keys; bytes. */
+/** The capacity of a ConfigMap in bytes, with room left for the keys. */
 const MOST = 1_000_000;
-/** Of the text of one entry; bytes. More is not made here. */
+/** The size limit for a decompressed entry, in bytes. Holdfast never writes a larger one. */
 const LONGEST_TEXT = 64 * 1024 ** 2;
 const COMPRESSED = 'brotli:';
 
 export interface Remembered {
-  /** Entries beside the history, as JSON. */
+  /** The entries other than the history, as JSON. */
   readonly entries: Readonly<Record<string, string>>;
-  /** The latest last. */
+  /** Past releases, oldest first. */
   readonly history: readonly unknown[];
 }
 
@@ -32,25 +33,25 @@ export function rememberedData({ entries, history }: Remembered): Record<string,
   return fits(all) || history.length === 0 ? all : rememberedData({ entries, history: history.slice(1) });
 }
 
-/** An entry as it was before it was compressed; as it is when it was not, or was damaged by hand. */
+/** Decompresses an entry. An entry that is not compressed or is corrupt is returned unchanged. */
 export function rememberedText(entry: string): string {
   if (!entry.startsWith(COMPRESSED)) return entry;
   const bytes = Buffer.from(entry.slice(COMPRESSED.length), 'base64');
   try {
     return brotliDecompressSync(bytes, { maxOutputLength: LONGEST_TEXT }).toString();
   } catch {
-    // Whoever reads it finds that it is no JSON.
+    // The caller will find that it is not valid JSON.
     return entry;
   }
 }
 
-/** The value of an entry; undefined when it is absent or was damaged by hand. */
+/** Returns the value of an entry, or undefined if it is absent or corrupt. */
 export function rememberedValue(entry: string | undefined): unknown {
   if (entry === undefined) return undefined;
   try {
     return JSON.parse(rememberedText(entry));
   } catch {
-    // It is only remembered; what is wanted stands in the App.
+    // Losing this state is tolerable, because the desired spec is in the App.
     return undefined;
   }
 }
@@ -59,7 +60,7 @@ function fits(data: Readonly<Record<string, string>>): boolean {
   return Object.values(data).reduce((sum, text) => sum + Buffer.byteLength(text), 0) <= MOST;
 }
 
-/** The window reaches over several releases, which differ in little. */
+/** The large window spans several releases, which differ very little. */
 function compressed(text: string): string {
   const params = { [constants.BROTLI_PARAM_QUALITY]: 5, [constants.BROTLI_PARAM_LGWIN]: 24 };
   return COMPRESSED + brotliCompressSync(text, { params }).toString('base64');

@@ -1,4 +1,4 @@
-/** Writes an App's status, if it differs from the one that is there. */
+/** Writes an App's status when it has changed. */
 import type { KubeClient } from '../../kube/kube-client.ts';
 import { defined } from '../../base/defined.ts';
 import { valueAt } from '../../base/raw-value.ts';
@@ -6,16 +6,19 @@ import { version } from '../../base/own-build.ts';
 import { differenceOf } from './observe/difference.ts';
 import type { AppObject, Condition } from './observe/kinds.ts';
 
-/** A condition without the time of its last change, which is kept from the one before. */
+/** A condition without `lastTransitionTime`, which is derived from the previous status. */
 export type NewCondition = Omit<Condition, 'lastTransitionTime'>;
 
 export interface NewStatus {
   readonly conditions: readonly NewCondition[];
-  /** Everything else, as `status` shows it. */
+  /** All other fields, as `holdfast status` shows them. */
   readonly detail: Readonly<Record<string, unknown>>;
 }
 
-/** @returns whether it was written. @throws a conflict when the App has changed since it was read */
+/**
+ * @returns whether the status was written
+ * @throws a conflict when the App has changed since it was read
+ */
 export async function reportStatus(
   client: KubeClient,
   app: AppObject,
@@ -28,7 +31,7 @@ export async function reportStatus(
     services: withEpochs(detail['services'], app.status?.['services']),
     migrations: withCounts(detail['migrations'], app.status?.['migrations']),
     observedGeneration: app.metadata.generation ?? 0,
-    // For whoever waits: an older controller takes over no release of Helm.
+    // Tells waiting clients that this controller adopts Helm releases. Older controllers do not.
     takesReleases: true,
     controllerVersion: version(),
     conditions: conditions.map((condition) => dated(condition, before, now)),
@@ -38,7 +41,7 @@ export async function reportStatus(
   return true;
 }
 
-/** The last epoch of an owner table stays told while the table is lost: the next one goes on from there. */
+/** Keeps the last reported epoch while an owner table is lost, so that the next table can continue from it. */
 function withEpochs(services: unknown, before: unknown): readonly object[] {
   const told = listOf(before);
   if (services === undefined) return told;
@@ -54,7 +57,10 @@ interface Migrations {
   readonly pending?: number;
 }
 
-/** How many files an image has is known from the Job's pod alone: it stays told once that is gone, and what nobody knows is not. */
+/**
+ * Only the Job's pod reports how many files an image has. The counts are kept after that pod is gone, and omitted if
+ * they were never known.
+ */
 function withCounts(next: unknown, before: unknown): unknown {
   const { applied = 0, pending = 0, ...rest } = (next ?? {}) as Migrations;
   if (rest.state !== 'applied' || applied + pending > 0) return next;
@@ -77,7 +83,7 @@ function dated(condition: NewCondition, before: readonly Condition[], now: numbe
   return { ...condition, lastTransitionTime };
 }
 
-/** Equal both ways: a condition or an instance that is gone is a difference too. */
+/** Compares in both directions, because a removed condition or instance is also a change. */
 function isSame(next: object, before: object | undefined): boolean {
   const [status, live] = [withoutCounts(next, before), withoutCounts(before, before)];
   if (JSON.stringify(status) === JSON.stringify(live ?? {})) return true;
@@ -95,7 +101,10 @@ interface CountedInstance {
   readonly sessions?: number;
 }
 
-/** What changes with every write of a user is told along with something else: each write would lead to another. */
+/**
+ * Masks the counters that change with every session write. They are only written along with another change, because
+ * each status write triggers another reconciliation.
+ */
 function withoutCounts(status: object | undefined, told: object | undefined): object | undefined {
   const services = countedIn(status);
   if (services.length === 0) return status;
@@ -119,7 +128,7 @@ function roughly(service: Counted, told: readonly CountedInstance[]): object {
   };
 }
 
-/** Up to a fifth more or less than what was told is no news. */
+/** A session count within 20% of the reported one counts as unchanged. */
 function withToldSessions(instance: CountedInstance, told: readonly CountedInstance[]): CountedInstance {
   const { id, sessions } = instance;
   const before = told.find((one) => one.id === id)?.sessions;

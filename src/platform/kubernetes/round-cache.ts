@@ -1,6 +1,6 @@
 /**
- * What rounds for one application have computed, and would compute again: most rounds see the specs and nearly all the objects of the
- * round before. Each result is kept with all that it follows from, so nothing is decided by what is here or not.
+ * Caches what successive reconciliations of one application would recompute, since most of them see the same specs and
+ * nearly the same objects. Each result is keyed by all its inputs, so the cache never affects a decision.
  */
 import type { App } from '../../app/model.ts';
 import { appFromData } from '../../app/parse.ts';
@@ -21,12 +21,12 @@ import { stamped, type ClusterPrepared } from './objects/prepared.ts';
 import { routingStructure } from './objects/routing-structure.ts';
 import { driftOf } from './observe/drift.ts';
 
-/** What is wanted, what is in force, what was accepted, and the one before. */
+/** Enough for the desired, active and last known good specs, and the one before. */
 const SPECS = 4;
-/** Tables that are kept: the one in force, and those that a cache which lags may show. */
+/** Enough for the active table and those that a lagging informer may still show. */
 const TABLES = 3;
 
-/** Each by itself, since what changes one mostly leaves the others as they are. */
+/** Each layer is cached separately, because a change to one rarely affects the others. */
 function layersOf(app: App) {
   return {
     foundation: new KeptRendering((around) => foundation(app, around)),
@@ -49,7 +49,7 @@ interface Compared {
 
 export class RoundCache {
   readonly #mostSpecs: number;
-  /** By their specs as JSON, the one that was used last at the end. */
+  /** Parsed specs by their JSON, least recently used first. */
   readonly #apps = new Map<string, App>();
   readonly #layers = new WeakMap<App, ReturnType<typeof layersOf>>();
   #tables: readonly { readonly text: string; readonly table: OwnerTable }[] = [];
@@ -60,7 +60,10 @@ export class RoundCache {
     this.#mostSpecs = mostSpecs;
   }
 
-  /** As `appFromData`. @throws UserError */
+  /**
+   * A cached `appFromData`.
+   * @throws UserError
+   */
   readonly app = (spec: unknown): App => {
     const text = JSON.stringify(spec);
     const app = this.#apps.get(text) ?? appFromData(spec);
@@ -71,11 +74,11 @@ export class RoundCache {
     return app;
   };
 
-  /** @throws UserError for what the application names and the cluster lacks */
+  /** @throws UserError when the application refers to something that the cluster lacks */
   rendered(app: App, around: Surroundings): Pick<ClusterPrepared, 'objects' | 'templates' | 'structure'> {
     const layers = this.#layers.get(app) ?? layersOf(app);
     this.#layers.set(app, layers);
-    // All but the functions.
+    // Serializing drops the functions, which are tracked separately.
     const values = JSON.stringify(around);
     const base = layers.foundation.in(around, values);
     const services = layers.services.in(around, values);
@@ -87,7 +90,7 @@ export class RoundCache {
     };
   }
 
-  /** As `driftOf`, of the object with its mark. Objects of a cluster are never changed in place. */
+  /** A cached `driftOf` for the object with its hash annotation. It relies on live objects never being mutated. */
   drift(wanted: WantedObject, live: KubeObject): string | undefined {
     const known = this.#compared.get(wanted);
     if (known?.live === live) return known.drift;
@@ -97,7 +100,10 @@ export class RoundCache {
     return drift;
   }
 
-  /** As `decodeStoredText`. @throws OperationError */
+  /**
+   * A cached `decodeStoredText`.
+   * @throws OperationError
+   */
   readonly table = (text: string): OwnerTable => {
     const known = this.#tables.find((one) => one.text === text);
     if (known !== undefined) return known.table;
@@ -106,7 +112,7 @@ export class RoundCache {
     return table;
   };
 
-  /** As `parseHistoryText`. */
+  /** A cached `parseHistoryText`. */
   history(service: string, text: string | undefined): readonly TableChange[] {
     const known = this.#histories.get(service);
     if (known !== undefined && known.text === text) return known.changes;

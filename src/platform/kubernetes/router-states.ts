@@ -1,4 +1,4 @@
-/** Asks the routers of an application, over their state API. What can't be asked is not known: never an error. */
+/** A client for the state API of an application's routers. A failed request yields undefined, never an error. */
 import type { z } from 'zod';
 import { inUrl } from '../../base/host-and-port.ts';
 import {
@@ -10,20 +10,26 @@ import {
 import { namesOf, PORTS } from './objects/names.ts';
 import { conditionOf, type Pod, type Secret } from './observe/kinds.ts';
 
-/** How long one answer may take; ms. */
+/** The request timeout, in ms. */
 const TIMEOUT = 1_000;
 
 export interface RouterStates {
-  /** Users of an instance: pinned to it, or with a request in flight. The most that any router knows of. */
+  /**
+   * Returns the number of users with a sticky session or a request in flight on an instance. It is the maximum over all
+   * routers.
+   */
   users(service: string, instance: string): Promise<number | undefined>;
-  /** By what one router works. */
+  /** Returns the configuration that one router is using. */
   state(router: Pod): Promise<RouterState | undefined>;
 }
 
-/** @param pods those of the application; @param secret its Secret with the token */
+/**
+ * @param pods the application's pods
+ * @param secret the application's Secret that holds the token
+ */
 export type AskRouters = (pods: readonly Pod[], secret: Secret | undefined) => RouterStates;
 
-/** Over the network, at the routers' own addresses. */
+/** Sends the requests to the routers' pod IP addresses. */
 export const routerStates: AskRouters = (pods, secret) => {
   const token = Buffer.from(secret?.data?.['token'] ?? '', 'base64').toString();
   const ask = async <T>(pod: Pod, path: string, schema: z.ZodType<T>): Promise<T | undefined> => {
@@ -62,7 +68,7 @@ async function question<T>(url: string, token: string, schema: z.ZodType<T>): Pr
     });
     return response.ok ? schema.parse(await response.json()) : undefined;
   } catch {
-    // A router that is just starting, ending, cut off or of another version; the others know as much.
+    // This router is starting, stopping, unreachable or of another version. The others have the same information.
     return undefined;
   }
 }

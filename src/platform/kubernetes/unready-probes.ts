@@ -1,15 +1,18 @@
 /**
- * Repeats the readiness probes of one application's unready pods, to say why they fail. It works in the background, because a path
- * that hangs must not slow the reconcile loop down. Nothing is decided by the results.
+ * Repeats the readiness probes of one application's unready pods, to report why they fail. It runs in the background,
+ * so that a hanging path cannot slow down the reconcile loop. No decision depends on the results.
  */
 import { get } from 'node:http';
 import type { Pod } from './observe/kinds.ts';
 import { failingProbe, type ReadinessProbe } from './observe/readiness-probe.ts';
 
-/** A pod that is unready may be overloaded, so it gets at most one request in this time; ms. */
+/** The shortest interval between two requests to a pod, in ms. An unready pod may be overloaded. */
 const INTERVAL = 10_000;
 
-/** What is wrong with the response. Undefined when nothing is, or when a NetworkPolicy may keep the controller from knowing. */
+/**
+ * Returns what is wrong with the response. The result is undefined if nothing is, or if a NetworkPolicy may be blocking
+ * the controller.
+ */
 export type SendProbe = (probe: ReadinessProbe) => Promise<string | undefined>;
 
 export const sendProbe: SendProbe = ({ timeout, ...target }) =>
@@ -34,7 +37,7 @@ export const sendProbe: SendProbe = ({ timeout, ...target }) =>
   });
 
 interface Probed {
-  /** When the next request is due; never while one is under way. */
+  /** When the next request is due. It is `Infinity` while one is in flight. */
   dueAt: number;
   problem?: string | undefined;
 }
@@ -44,13 +47,16 @@ export class UnreadyProbes {
   readonly #clock: () => number;
   #probed = new Map<string, Probed>();
 
-  /** @param clock monotonic; ms */
+  /** @param clock returns the time in ms on a monotonic clock */
   constructor(send: SendProbe, clock: () => number) {
     this.#send = send;
     this.#clock = clock;
   }
 
-  /** The latest results by pod. It sends the requests that are due, and forgets pods that are not unready any more. */
+  /**
+   * Returns the latest result for each pod. It also sends the requests that are due, and forgets pods that are no
+   * longer unready.
+   */
   of(pods: readonly Pod[]): ReadonlyMap<string, string> {
     const before = this.#probed;
     const problems = new Map<string, string>();
@@ -68,7 +74,7 @@ export class UnreadyProbes {
 
   async #repeat(probe: ReadinessProbe, probed: Probed): Promise<void> {
     probed.dueAt = Infinity;
-    // Node refuses some paths and headers that the kubelet sends.
+    // Node.js rejects some paths and headers that the kubelet sends.
     probed.problem = await this.#send(probe).catch(() => undefined);
     probed.dueAt = this.#clock() + INTERVAL;
   }

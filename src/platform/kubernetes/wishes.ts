@@ -1,4 +1,4 @@
-/** What is asked of an application by hand, as its App carries it in annotations. Pure. */
+/** Builds the App annotations that hold manual overrides from `scale` and `restart`. Pure. */
 import type { App } from '../../app/model.ts';
 import { askedService, requireWithinBounds } from '../../scaling/asked-service.ts';
 import { restartsOf, scaleOf, type ScaleWish } from './memory-store.ts';
@@ -7,7 +7,10 @@ import type { AppObject } from './observe/kinds.ts';
 
 type Annotations = Readonly<Record<string, string>>;
 
-/** @param app what the App's spec comes to. @throws UserError for a number or a service that can't be had */
+/**
+ * @param app the App's parsed spec
+ * @throws UserError for an unknown service or a count outside its bounds
+ */
 export function scaleAnnotations(
   object: AppObject,
   app: App,
@@ -21,7 +24,7 @@ export function scaleAnnotations(
   return { [ANNOTATIONS.scale]: JSON.stringify(Object.fromEntries(wishes)) };
 }
 
-/** @throws UserError for a service that there is not */
+/** @throws UserError for an unknown service */
 export function restartAnnotations(object: AppObject, app: App, service: string): Annotations {
   const { name } = askedService(app, service);
   const before = restartsOf(object);

@@ -1,4 +1,4 @@
-/** The definition of the App resource: `holdfast.yaml` as the spec of a Kubernetes object. */
+/** The CustomResourceDefinition of App, whose spec is `holdfast.yaml`. */
 import { NAME_RULE } from './spec-rules.ts';
 import { specSchema } from './spec-schema.ts';
 import { statusSchema } from './status-schema.ts';
@@ -6,7 +6,7 @@ import { statusSchema } from './status-schema.ts';
 export const APP_GROUP = 'holdfast.dev';
 export const APP_VERSION = 'v1alpha1';
 
-/** The CustomResourceDefinition (apiextensions.k8s.io/v1) of apps.holdfast.dev. */
+/** Returns the CustomResourceDefinition (apiextensions.k8s.io/v1) of apps.holdfast.dev. */
 export function appCustomResourceDefinition(): object {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -53,7 +53,7 @@ function appSchema(): object {
       kind: { type: 'string', description: 'App.' },
       metadata: { type: 'object' },
       spec: specSchema(),
-      // Without a status yet it must not look as if everything were done: no generation has been looked at.
+      // Without this default, tools would treat an App that has no status yet as fully reconciled.
       status: { ...statusSchema(), default: { observedGeneration: 0 } },
     },
     'x-kubernetes-validations': [NAME_RULE],

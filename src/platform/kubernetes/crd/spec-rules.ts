@@ -1,12 +1,12 @@
 /**
- * What the keys of an App's spec must agree on, as far as the API server can say so at once, and what a
- * cluster asks for beyond the file. The controller judges the rest, in the App's conditions.
+ * The CEL rules of an App's spec: the cross-field validation that the API server can do on admission, and the extra
+ * requirements of a cluster. The controller validates the rest and reports it in the App's conditions.
  */
 import { LONGEST_NAMES } from '../../../app/agreement.ts';
 import { GIVEN_VARIABLES, PART_NAMES } from '../../../app/service-schema.ts';
 import type { Rule, RulesByPath } from './structural-schema.ts';
 
-/** Objects are called by the application's name: two Apps of one namespace never mean the same ones. */
+/** Objects are named after the application, so this keeps two Apps in one namespace from claiming the same objects. */
 export const NAME_RULE: Rule = {
   rule: 'self.metadata.name == self.spec.name',
   message: 'metadata.name must be the name of the application, spec.name',
@@ -17,7 +17,7 @@ const ON_A_CLUSTER: Rule = {
   message: 'from and file are for a machine; on a cluster write { secret: NAME, key: KEY }',
 };
 
-/** By the path in the spec. */
+/** The rules, by path in the spec. */
 export const SPEC_RULES: RulesByPath = {
   '': [
     {

@@ -1,9 +1,11 @@
-/** The schema of what a cluster runs: that of the file, and every service has an image. */
+/**
+ * The schema of an application on a cluster. It is the schema of the file, except that every service needs an image.
+ */
 import { appJsonSchema } from '../../../app/json-schema.ts';
 import { SPEC_RULES } from './spec-rules.ts';
 import { structuralSchema, type FileSchema } from './structural-schema.ts';
 
-/** JSON Schema draft-07 of a file that can run on a cluster. */
+/** Returns the JSON Schema (draft-07) of a file that can run on a cluster. */
 export function clusterFileSchema(): FileSchema {
   const schema = appJsonSchema() as FileSchema;
   const { services } = schema.properties ?? {};
@@ -17,7 +19,7 @@ export function clusterFileSchema(): FileSchema {
   };
 }
 
-/** The structural schema of an App's `spec`. */
+/** Returns the structural schema of an App's `spec`. */
 export function specSchema(): object {
   return structuralSchema(clusterFileSchema(), SPEC_RULES);
 }

@@ -1,13 +1,13 @@
 /**
- * Turns the JSON Schema of the file into a schema that Kubernetes takes for a custom resource: structural
- * (no union of types, every field named outside of logic), and without what it does not know. Names of
- * keys and conditions become rules in CEL, whose messages say what is wrong; defaults become words, so that
- * what is stored stays what the user wrote.
+ * Converts the file's JSON Schema into a structural schema, which a CustomResourceDefinition requires: no union types,
+ * every field declared outside of logical operators, and no unsupported keywords. Constraints on key names and key
+ * combinations become CEL rules with readable messages. Defaults move into the descriptions, so that the API server
+ * stores exactly what the user wrote.
  *
  * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#specifying-a-structural-schema
  */
 
-/** The part of JSON Schema that the schema of the file is made of. */
+/** The subset of JSON Schema that the file's schema uses. */
 export interface FileSchema {
   readonly type?: string;
   readonly description?: string;
@@ -30,22 +30,22 @@ export interface FileSchema {
   readonly not?: Condition;
 }
 
-/** Which keys a map must have, or must not. */
+/** The keys that a map must or must not have. */
 export interface Condition {
   readonly required?: readonly string[];
   readonly not?: Condition;
 }
 
-/** `x-kubernetes-validations`: an expression in CEL that must be true of `self`. */
+/** An entry of `x-kubernetes-validations`: a CEL expression that must be true for `self`. */
 export interface Rule {
   readonly rule: string;
   readonly message: string;
 }
 
-/** Rules by the path of what they are about; `*` stands for any key of a map. */
+/** Rules by the path that they apply to. `*` matches any key of a map. */
 export type RulesByPath = Readonly<Record<string, readonly Rule[]>>;
 
-/** The limits that Kubernetes has words of its own for. */
+/** The keywords that Kubernetes supports as they are. */
 const KEPT = [
   'type',
   'enum',
@@ -59,7 +59,7 @@ const KEPT = [
   'required',
 ] as const;
 
-/** The structural form of `schema`; `rules` are added to those that follow from it. */
+/** Returns the structural form of `schema`. `rules` are added to the rules that are derived from it. */
 export function structuralSchema(schema: FileSchema, rules: RulesByPath, path = ''): object {
   const { properties, additionalProperties: values, items } = schema;
   const below = (key: string): string => (path === '' ? key : `${path}.${key}`);
@@ -91,7 +91,7 @@ function described({ description = '', default: initial }: FileSchema): { descri
   return words === '' ? {} : { description: words };
 }
 
-/** What `propertyNames` says. */
+/** Translates `propertyNames` to CEL. */
 function nameRules({ propertyNames: names }: FileSchema): Rule[] {
   if (names?.pattern === undefined) return [];
   const bound = names.maxLength === undefined ? '' : ` && size(key) <= ${names.maxLength}`;
@@ -127,12 +127,12 @@ function celOf({ required = [], not }: Condition): string {
   return parts.length === 1 ? parts.join('') : `(${parts.join(' && ')})`;
 }
 
-/** What a condition asks for; what it forbids goes without saying. */
+/** Describes the keys that a condition requires. The keys that it forbids are implied. */
 function wordsOf({ required = [] }: Condition): string {
   return required.join(' together with ');
 }
 
-/** A raw string, in which a backslash is itself. */
+/** Returns a CEL raw string, in which backslashes are literal. */
 function celText(text: string): string {
   return `r'${text}'`;
 }

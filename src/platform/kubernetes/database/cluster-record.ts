@@ -1,6 +1,7 @@
 /**
- * The record of a database (data-stamp.ts) on a cluster: a ConfigMap that the pods mount and that lives as long as the data. It is kept
- * outside the plan, because an App that takes writes would otherwise stop being ready once a minute.
+ * Maintains the database's data record (see data-stamp.ts) on Kubernetes, in a ConfigMap that the pods mount and that
+ * lives as long as the data. It is updated outside the plan, because an App that receives writes would otherwise become
+ * unready once a minute.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { defined } from '../../../base/defined.ts';
@@ -22,11 +23,14 @@ export interface RecordInput extends AppRef {
   readonly view: ClusterView;
   readonly object: AppObject;
   readonly memory: Pick<Settings, 'inForce' | 'accepted'>;
-  /** As the agent of a single server has reported it. */
+  /** The stamp that the agent of a single-server database has reported. */
   readonly stamp: DataStamp | undefined;
 }
 
-/** Call it before the steps of a reconcile, so that the record is there before any pod. @throws KubeApiError */
+/**
+ * Call this before the steps of a reconciliation, so that the record exists before any pod.
+ * @throws KubeApiError
+ */
 export async function keepRecord(client: KubeClient, input: RecordInput): Promise<void> {
   const { view, namespace, name } = input;
   const lease = view.get('ConfigMap', { namespace, name: namesOf(name).database });
@@ -38,7 +42,10 @@ export async function keepRecord(client: KubeClient, input: RecordInput): Promis
   else await client.replace(next);
 }
 
-/** The ConfigMap to write, or undefined when it is as it should be. `null` in it tells the agent that the database is new. Pure. */
+/**
+ * Returns the ConfigMap to write, or undefined if it is up to date. A record of `null` tells the agent that the
+ * database is new. Pure.
+ */
 export function recordChange(input: RecordInput): Manifest | undefined {
   const { object, namespace, name } = input;
   const live = liveMap(input);
@@ -62,16 +69,16 @@ function wantedRecord(input: RecordInput): DataStamp | undefined {
 
 function storedRecord(input: RecordInput): DataStamp | undefined {
   const live = liveMap(input);
-  // One that belongs to an earlier App is being removed together with that App's data.
+  // A record that an earlier App owns is being deleted together with that App's data.
   if (live === undefined || ![undefined, input.object.metadata.uid].includes(ownerUid(live)))
     return undefined;
   const record = parseStamp(live.data?.[RECORD_KEY]);
-  // An acceptance holds for one start, also where the controller can't reach the agent.
+  // Accepting restored data is valid for one start only, even if the controller cannot reach the agent.
   const isUsed = record?.isAccepted === true && isReady(input, `${namesOf(input.name).database}-0`);
   return isUsed ? nextStamp(record, undefined, record.history) : record;
 }
 
-/** Only a primary that is ready has proved its data. */
+/** Only a ready primary has proved that its data is current. */
 function stampOfMembers(input: RecordInput): DataStamp | undefined {
   const lease = leaseOf(input.view, input);
   if (lease?.state !== 'active' || lease.primary === null) return undefined;
@@ -84,16 +91,23 @@ function isReady({ view, namespace }: RecordInput, name: string): boolean {
   return pod !== undefined && holds(pod, 'Ready');
 }
 
-/** What the App itself shows, also one of a release without records, and one whose record was deleted. */
+/**
+ * Uses the App's own state as evidence. This covers Apps from a release without records, and Apps whose record was
+ * deleted.
+ */
 function appHadDatabase(input: RecordInput): boolean {
   const { accepted, inForce } = input.memory;
   const told = (key: string): unknown => valueAt(input.object.status, 'database', key);
   if (hasOwnDatabase(accepted) || (told('state') === 'ready' && told('topology') !== 'external')) return true;
-  // A spec that has just moved from an external database can be in force before its own server has run, but then there is a record.
+  // A spec that has just switched from an external database can be active before its own server has run, but in that
+  // case a record exists.
   return liveMap(input) === undefined && hasOwnDatabase(inForce) && inForce?.migrations !== undefined;
 }
 
-/** The user has removed the App, its volumes and its passwords, so a new App of the same name starts afresh. */
+/**
+ * Returns whether the user has deleted the App, its volumes and its passwords, so that a new App with the same name
+ * starts fresh.
+ */
 function isDataRemoved(input: RecordInput): boolean {
   const { view, namespace, name } = input;
   const ref = { namespace, name: namesOf(name).database };

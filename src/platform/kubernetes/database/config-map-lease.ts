@@ -1,6 +1,6 @@
 /**
- * The lease of a replicated database in a ConfigMap, and where each member is: pods get another address with each start. Of two
- * writers of the same version the API server refuses one.
+ * Stores the lease of a replicated database in a ConfigMap, together with each member's address, since a pod gets a new
+ * address at every start. If two members write from the same version, the API server rejects one of them.
  */
 import { abortable } from '../../../base/abortable.ts';
 import { randomUUID } from 'node:crypto';
@@ -13,14 +13,17 @@ import { isConflict, KubeUnreachable } from '../../../kube/kube-error.ts';
 import { keyOf, RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 
-/** Its keys. `writer` tells one write from another of the same content. */
+/** The ConfigMap's keys. `writer` distinguishes two writes with the same content. */
 const LEASE = 'lease';
 const WRITER = 'writer';
 const ADDRESS = 'address.';
-/** Whoever has the certificate writes its address here, too: one of an earlier version that comes after it does not. */
+/**
+ * A member that has the group certificate also writes its address under this key. An older version that replaces it
+ * does not, so the two addresses then differ.
+ */
 const CERTIFICATE = 'certificate.';
 
-/** Without news it is looked again after this; ms. */
+/** The polling interval when the watch reports nothing, in ms. */
 const LOOK_INTERVAL = 1_000;
 const AGAIN = 50;
 
@@ -33,25 +36,25 @@ export interface WatchedMap {
 
 export interface ConfigMapLeaseParts {
   readonly client: Pick<KubeClient, 'list' | 'mergePatch'>;
-  /** Without it each look is a request. */
+  /** Without a watch, every read is a request. */
   readonly watched?: WatchedMap;
   readonly namespace: string;
   readonly name: string;
 }
 
-/** A member that is there. */
+/** The data that a running member publishes about itself. */
 export interface Announced {
   readonly id: string;
   readonly address: string;
-  /** That which the members share. */
+  /** Whether it has the certificate that the members share. */
   readonly hasCertificate: boolean;
 }
 
 export class ConfigMapLease implements LeaseStore {
   readonly #parts: ConfigMapLeaseParts;
-  /** The last that this process has written or asked for, of which the watch may not have heard yet. */
+  /** The last version that this process wrote or fetched, which the watch may not have delivered yet. */
   #latest: ConfigMap | undefined;
-  /** The highest version that was read or written here. */
+  /** The highest lease version that this process has read or written. */
   #version = 0;
   readonly #told = new Map<string, string>();
 
@@ -60,12 +63,12 @@ export class ConfigMapLease implements LeaseStore {
     parts.watched?.onChange(() => (this.#latest = undefined));
   }
 
-  /** The address of a member's pod, as last told. */
+  /** Returns the last published address of a member's pod. */
   addressOf(id: string): string | undefined {
     return this.#lastTold(ADDRESS + id);
   }
 
-  /** Whether it is there without the certificate that the members share. */
+  /** Returns whether a member is running without the shared certificate. */
   lacksCertificate(id: string): boolean {
     const address = this.addressOf(id);
     return address !== undefined && this.#lastTold(CERTIFICATE + id) !== address;
@@ -77,13 +80,13 @@ export class ConfigMapLease implements LeaseStore {
     return this.#told.get(key);
   }
 
-  /** Tells the others where this member is, as often as that is not there. */
+  /** Publishes this member's address, and publishes it again whenever it goes missing. */
   async announce({ id, address, hasCertificate }: Announced, signal: AbortSignal): Promise<void> {
     const data = { [ADDRESS + id]: address, ...(hasCertificate ? { [CERTIFICATE + id]: address } : {}) };
     while (!signal.aborted) {
       const told = this.#watched()?.data ?? {};
       const isTold = Object.entries(data).every(([key, value]) => told[key] === value);
-      // Out of reach: it is tried again soon.
+      // If the API server is unreachable, the next iteration retries.
       if (!isTold) await this.#patch({ data }, signal).catch(() => undefined);
       await this.news(signal);
     }
@@ -94,7 +97,7 @@ export class ConfigMapLease implements LeaseStore {
     if (watched === undefined) return leaseIn(await this.#ask(signal));
     await abortable(watched.synced, signal);
     const lease = leaseIn(this.#newest());
-    // The watch may only be late, so a lease that has gone back is confirmed by a request.
+    // An older version may only mean that the watch is lagging, so it is confirmed with a request.
     const isOlder = lease.version < this.#version;
     const confirmed = isOlder ? leaseIn(await this.#ask(signal)) : lease;
     this.#version = Math.max(this.#version, confirmed.version);
@@ -112,7 +115,7 @@ export class ConfigMapLease implements LeaseStore {
     if (map === undefined || leaseIn(map).version !== before.version) map = await this.#ask(signal);
     for (;;) {
       const lease = leaseIn(map);
-      // An answer that was lost may have been a yes.
+      // The previous write may have succeeded even though its response was lost.
       if (map?.data?.[WRITER] === data[WRITER]) return { isDone: true, lease };
       if (lease.version !== before.version) return { isDone: false, lease };
       if (await this.#write(map, data, signal)) {
@@ -123,7 +126,7 @@ export class ConfigMapLease implements LeaseStore {
     }
   }
 
-  /** False when it is not known to be done: somebody else was faster, or the answer did not come. */
+  /** Returns false unless the write is known to have succeeded: another writer was faster, or no response arrived. */
   async #write(
     before: ConfigMap | undefined,
     data: Readonly<Record<string, string>>,
@@ -184,7 +187,7 @@ export class ConfigMapLease implements LeaseStore {
   }
 }
 
-/** @throws OperationError when the ConfigMap is gone: an empty one is the beginning, none is no answer */
+/** @throws OperationError when the ConfigMap is missing; only an empty ConfigMap means that there is no lease yet */
 export function leaseIn(map: ConfigMap | undefined): Lease {
   if (map === undefined) throw new OperationError('the ConfigMap that says who is the primary is missing');
   const text = map.data?.[LEASE];

@@ -1,4 +1,4 @@
-/** The lease of a database as a pod of it has it, by the service account of the pod. */
+/** Gives a database pod access to the lease through its service account. */
 import { messageOf } from '../../../base/errors.ts';
 import { inClusterConnection, type Environment } from '../../../kube/connection.ts';
 import { Informer } from '../../../kube/informer.ts';
@@ -7,17 +7,23 @@ import { RESOURCE_TYPES } from '../../../kube/kube-object.ts';
 import type { ConfigMap } from '../observe/kinds.ts';
 import { ConfigMapLease } from './config-map-lease.ts';
 
-/** A member that does not hear of another primary in time ends its server for nothing; ms. */
+/**
+ * The watch reconnects quickly (delays in ms), because a member that learns of a new primary too late stops its server
+ * needlessly.
+ */
 const PACE = { delays: { first: 50, most: 500 } };
 
 interface PodSurroundings {
   readonly env: Environment;
   readonly log: (line: string) => void;
-  /** Ends the watch. */
+  /** Stops the watch. */
   readonly signal: AbortSignal;
 }
 
-/** @param name of the ConfigMap, in the pod's own namespace. @throws UserError outside of a pod */
+/**
+ * @param name the name of the ConfigMap in the pod's namespace
+ * @throws UserError outside of a pod
+ */
 export async function podLease(name: string, { env, log, signal }: PodSurroundings): Promise<ConfigMapLease> {
   const identity = 'holdfast-database';
   const client = new KubeClient(await inClusterConnection(env), { userAgent: identity, manager: identity });
@@ -30,7 +36,7 @@ export async function podLease(name: string, { env, log, signal }: PodSurroundin
     onError: (error) => log(messageOf(error)),
     pace: PACE,
   });
-  // What stays open would keep the process from ending.
+  // Open connections would keep the process from exiting.
   void watched.start(signal).then(() => client.close());
   return new ConfigMapLease({ client, watched, namespace, name });
 }

@@ -1,6 +1,6 @@
 /**
- * What the agents of single servers say. They may not use the API server, so the controller polls them. It does so in the background,
- * because an agent that can't be reached must not slow the reconcile loop down.
+ * Polls the agents of single-server databases, which have no access to the API server. It runs in the background, so
+ * that an unreachable agent cannot slow down the reconcile loop.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { inUrl } from '../../../base/host-and-port.ts';
@@ -9,14 +9,14 @@ import { agentStateSchema, type AgentState } from '../../../database/agent/agent
 import { PORTS } from '../objects/names.ts';
 import { holds, type Pod } from '../observe/kinds.ts';
 
-/** Each new stamp is a write to the API server, so a server that works is polled seldom. */
+/** Every new stamp causes a write to the API server, so a healthy server is polled rarely. */
 const READY_INTERVAL_MS = 60_000;
 const UNREADY_INTERVAL_MS = 2_000;
 const ANSWER_TIMEOUT_MS = 2_000;
 
 export type AgentReport = Pick<AgentState, 'stamp' | 'mismatch' | 'problem'>;
 
-/** Undefined when the agent at this address does not answer. */
+/** Returns undefined when the agent at this address does not respond. */
 export type AskAgent = (address: string) => Promise<AgentReport | undefined>;
 
 export const askAgent: AskAgent = async (address) => {
@@ -26,14 +26,14 @@ export const askAgent: AskAgent = async (address) => {
     const { stamp, mismatch, problem } = agentStateSchema.parse(await response.json());
     return { stamp, mismatch, problem };
   } catch {
-    // It is just starting or stopping, and is polled again.
+    // The agent is starting or stopping, and will be polled again.
     return undefined;
   }
 };
 
 interface Polled {
   readonly uid: string | undefined;
-  /** The polling begins again when this changes. */
+  /** Polling restarts when this changes. */
   readonly phase: string;
   readonly end: AbortController;
   report: AgentReport | undefined;
@@ -41,7 +41,7 @@ interface Polled {
 
 export interface SingleAgentsParts {
   readonly ask: AskAgent;
-  /** Asks for another reconcile of an application whose agent says something new. */
+  /** Requests a reconciliation of an application whose agent has reported a change. */
   readonly wake: (app: string) => void;
   readonly signal: AbortSignal;
 }
@@ -54,7 +54,7 @@ export class SingleAgents {
     this.#parts = parts;
   }
 
-  /** The last report from this pod, which is polled from now on. Without a pod the polling ends. */
+  /** Returns the pod's latest report and keeps polling it. Without a pod, polling stops. */
   of(app: string, pod: Pod | undefined): AgentReport | undefined {
     if (pod?.status?.podIP !== undefined) return this.#follow(app, pod, pod.status.podIP);
     this.forget(app);

@@ -1,6 +1,6 @@
 /**
- * What Holdfast adds to a service's pod: the containers that wait for the migrations, and for a service
- * with sessions the one that holds the pod's end back until its users have left.
+ * The containers that Holdfast adds to a service's pod: init containers that wait for the migrations and, for a
+ * stateful service, a sidecar that delays termination until the pod is drained.
  */
 import type { Container, EnvVar, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
@@ -9,10 +9,10 @@ import { namesOf, PORTS } from './names.ts';
 import { CONTAINER_SECURITY, OWN_SECURITY, ownResources, seconds, type Images } from './pod-parts.ts';
 import { databaseUrl, SESSION_TOKEN_FILE, SESSION_TOKEN_FOLDER } from './service-environment.ts';
 
-/** Where the files of a set of migrations are. */
+/** The location of the migration files. */
 export type MigrationFiles =
   | { readonly configMap: string }
-  /** In the folder `/migrations` of an image that has `cp`. */
+  /** The files are in `/migrations` of this image, which must have `cp`. */
   | { readonly image: string };
 
 export interface AddedParts {
@@ -24,13 +24,13 @@ export interface AddedParts {
 const FILES_FOLDER = '/migrations';
 const MEBIBYTE = 1024 ** 2;
 
-/** Containers and volumes, for the pod of a service or of a migrator. */
+/** Extra containers and volumes for a service's pod or a migration pod. */
 export interface PodAddition {
   readonly initContainers: Container[];
   readonly volumes: Volume[];
 }
 
-/** What is added to the pods of one service. */
+/** Returns the init containers and volumes for one service's pods. */
 export function addedToService(app: App, service: Service, { images, files }: AddedParts): PodAddition {
   const migrations =
     app.database === undefined || files === undefined
@@ -46,7 +46,7 @@ export function addedToService(app: App, service: Service, { images, files }: Ad
   };
 }
 
-/** The files of a set, in `/migrations` of the containers that mount the volume `migrations`. */
+/** Provides the migration files in a volume called `migrations`. */
 export function migrationFiles(files: MigrationFiles, pullPolicy: string): PodAddition {
   if ('configMap' in files)
     return {
@@ -69,7 +69,7 @@ export function migrationFiles(files: MigrationFiles, pullPolicy: string): PodAd
   };
 }
 
-/** The container in which a migrator works; `args` follow `holdfast`. */
+/** Returns a container that runs `holdfast` with `args` on the migration files. */
 export function migratorContainer(
   name: string,
   args: readonly string[],
@@ -106,20 +106,20 @@ function waitForMigrations(app: App, service: Service, images: Images, files: Mi
   };
 }
 
-/** It stands beside every instance and does next to nothing: fewer threads, smaller heaps. */
+/** The sidecar runs next to every instance and is mostly idle, so it gets fewer threads and smaller heaps. */
 const SMALL_PROCESS = [
   { name: 'NODE_OPTIONS', value: '--max-semi-space-size=1 --v8-pool-size=1' },
   { name: 'MALLOC_ARENA_MAX', value: '1' },
   { name: 'UV_THREADPOOL_SIZE', value: '1' },
 ];
 
-/** It asks the instance itself, too, whether all sessions are elsewhere. */
+/** With handoff, the sidecar also asks the instance whether all its sessions have moved. */
 const SESSION_VARIABLES = [
   { name: 'HOLDFAST_SESSION_PORT', value: String(PORTS.sessions) },
   { name: 'HOLDFAST_SESSION_TOKEN_FILE', value: SESSION_TOKEN_FILE },
 ];
 
-/** What the containers of an instance know each other by, where sessions are handed over. */
+/** The mount of the token that authenticates handoff requests. */
 export const SESSION_TOKEN_MOUNT = { name: 'sessions', mountPath: SESSION_TOKEN_FOLDER, readOnly: true };
 
 function sessionToken(app: App, service: string): Volume {
@@ -128,8 +128,9 @@ function sessionToken(app: App, service: string): Volume {
 }
 
 /**
- * The kubelet runs a sidecar's preStop hook as soon as the pod begins to terminate, and not when it only restarts the service's container.
- * Nothing on the network can write to this volume, so the file proves a termination without a secret in the pod's spec.
+ * The kubelet runs a sidecar's preStop hook as soon as the pod starts terminating, but not when it only restarts the
+ * service's container. Nothing on the network can write to this volume, so the file proves a termination without a
+ * secret in the pod spec.
  */
 const TERMINATION_MOUNT = { name: 'termination', mountPath: '/var/run/holdfast-termination' };
 const TERMINATION_FILE = `${TERMINATION_MOUNT.mountPath}/begun`;
@@ -167,7 +168,7 @@ function drainSidecar(app: App, service: Service, handoff: boolean, images: Imag
     ],
     volumes: [
       { name: 'internal', secret: { secretName: names.internal } },
-      // In memory, because node autoscalers do not evict a pod with a volume on the node's disk.
+      // The volume is in memory, because node autoscalers do not evict a pod with a volume on the node's disk.
       { name: TERMINATION_MOUNT.name, emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
       ...(handoff ? [sessionToken(app, service.name)] : []),
     ],

@@ -1,4 +1,4 @@
-/** Everything that an application consists of on a cluster, as objects. Pure. */
+/** Renders all Kubernetes objects of an application. Pure. */
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.js';
 import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
@@ -18,59 +18,64 @@ import { secretObjects } from './secrets.ts';
 import { MIGRATOR_KEY, secretsOf, urlSource, type SecretKey } from './service-environment.ts';
 import { serviceObjects, templateOf, type ServiceInput } from './service-objects.ts';
 
-/** What the objects depend on besides the application itself. */
+/** The inputs of rendering other than the application itself. */
 export interface Surroundings {
   readonly namespace: string;
   readonly owner: OwnerReference;
   readonly images: Images;
-  /** Pods have IPv6 addresses, perhaps others too; without a word IPv4. */
+  /** Whether pods have IPv6 addresses, possibly in addition to IPv4. The default is IPv4 only. */
   readonly ipv6?: boolean;
-  /** Some node has no zone label. */
+  /** Whether some node has no zone label. */
   readonly lacksZones?: boolean;
   readonly deleteData: boolean;
   readonly restarts: Readonly<Record<string, number>>;
   readonly count: (service: Service) => number;
   readonly secret: (name: string) => Secret | undefined;
-  /** A set of migrations has come into force: what pods were made for has been applied. */
+  /**
+   * Whether a spec has ever become active, which means that the migrations that the pods wait for have been applied.
+   */
   readonly isInForce: boolean;
-  /** The application is to follow one that was accepted, and is not accepted itself yet. */
+  /** Whether this spec is replacing a known good one and is not yet known good itself. */
   readonly isBeingReleased?: boolean;
-  /** The annotations of a service's Deployment as it is. */
+  /** Returns the annotations of a service's live Deployment. */
   readonly deployed: (service: string) => Readonly<Record<string, string>> | undefined;
   readonly random: (bytes: number) => string;
-  /** Makes what the servers of a database know each other by. */
+  /** Generates the certificate with which database servers authenticate each other. */
   readonly certificate: () => string;
-  /** Pods of servers of the database that know each other, as there are now. */
+  /** The names of the existing member pods of a database with several servers. */
   readonly members: readonly string[];
-  /** Their roles now. */
+  /** The lease, which holds the members' current roles. */
   readonly lease?: Lease | undefined;
 }
 
-/** Objects of the database, the ledger and the secrets. @throws UserError for what the file names and the cluster lacks */
+/**
+ * Returns the objects of the Secrets, the database and the ledger.
+ * @throws UserError when the file refers to something that the cluster lacks
+ */
 export function foundation(app: App, around: Surroundings): WantedObject[] {
   const input = { app, ...around };
   const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], around));
   return [...secretObjects(input), ...databaseObjects(input), ...ledgerObjects({ ...input, revision })];
 }
 
-/** Objects of the services. */
+/** Returns the objects of all services. */
 export function serviceLayer(app: App, around: Surroundings): WantedObject[] {
   return app.services.flatMap((service) => serviceObjects(inputOf(app, service, around)));
 }
 
-/** Objects of the routers. */
+/** Returns the objects of the routers. */
 export function routerLayer(app: App, around: Surroundings): WantedObject[] {
   return routerObjects({ app, ...around, structure: routingStructure(app, around.namespace) });
 }
 
-/** Identity of the service's own part of a pod: another one replaces its instances. */
+/** Returns the revision hash of each service. */
 export function templates(app: App, around: Surroundings): Record<string, string> {
   return Object.fromEntries(
     app.services.map((service) => [service.name, templateOf(inputOf(app, service, around))]),
   );
 }
 
-/** Where the files of the application's migrations are; undefined without any. */
+/** Returns the location of the migration files, or undefined if there are none. */
 export function migrationSource({ migrations }: App): MigrationFiles | undefined {
   if (migrations?.image !== undefined) return { image: migrations.image };
   return migrations?.configMap === undefined ? undefined : { configMap: migrations.configMap };
@@ -97,27 +102,30 @@ function inputOf(app: App, service: Service, around: Surroundings): ServiceInput
   return { ...input, ...defined({ kept: podInForce(input, around) }) };
 }
 
-/** As long as nothing of the service itself changes, its pods stay as they were made. */
+/**
+ * Returns the deployed pod template if the revision hash is unchanged, so that pods are only replaced when the service
+ * itself changes.
+ */
 function podInForce(input: ServiceInput, { deployed, isInForce }: Surroundings): PodTemplateSpec | undefined {
-  // Pods of an installation whose migrations failed wait for files that will never be applied.
+  // If the first migrations failed, the deployed pods are waiting for files that will never be applied.
   if (!isInForce) return undefined;
   const annotations = deployed(input.service.name);
   if (annotations?.[ANNOTATIONS.template] !== templateOf(input)) return undefined;
   return parsePodTemplate(annotations[ANNOTATIONS.pod]);
 }
 
-/** Undefined for what was damaged by hand. */
+/** Returns undefined for a corrupt annotation. */
 function parsePodTemplate(text: string | undefined): PodTemplateSpec | undefined {
   try {
     const value: unknown = JSON.parse(text ?? '');
     return typeof value === 'object' && value !== null ? value : undefined;
   } catch {
-    // The pod is made anew, as after a change.
+    // The pod template is then rendered again, as after a change.
     return undefined;
   }
 }
 
-/** A digest of each secret value of an environment: a rotated password starts new instances. */
+/** Returns a digest of each secret value, so that rotating a password replaces the instances. */
 function secretValues(keys: readonly SecretKey[], { secret }: Surroundings): string[] {
   return keys.map(({ secret: name, key }) => {
     const value = secret(name)?.data?.[key] ?? '';

@@ -1,6 +1,6 @@
 /**
- * The Job in which a program of the application's own migrates, such as that of a framework: in the image of a service and
- * with its environment, but with an account that may change the schema. Pure.
+ * The Job that runs the application's own migration command, such as a framework's. It uses a service's image and
+ * environment, but with the account that may change the schema. Pure.
  */
 import type { Container, EnvVar } from 'kubernetes-types/core/v1.js';
 import type { App, Service } from '../../../app/model.ts';
@@ -16,7 +16,7 @@ export interface MigrationCommand {
   readonly service: Service;
 }
 
-/** Files win, which only a cluster gets by image or ConfigMap: then the command is for a machine. */
+/** Migration files from an image or a ConfigMap take precedence. The command then only runs on a machine. */
 export function migrationCommand({ migrations, services }: App): MigrationCommand | undefined {
   const { run, service: name = services[0]?.name, image, configMap } = migrations ?? {};
   const service = services.find((candidate) => candidate.name === name);
@@ -24,14 +24,20 @@ export function migrationCommand({ migrations, services }: App): MigrationComman
   return { run, service };
 }
 
-/** Of the command and what it is started from, in place of that of a set of files: nobody knows what it would do. */
+/**
+ * Returns the hash that stands in for a migration set. Holdfast cannot know what the command will do, so the hash
+ * covers the command and its inputs.
+ */
 export function commandSetOf(app: App, { run, service }: MigrationCommand): string {
-  // A Job that has timed out is not started again, so another limit has to make another Job.
+  // A Job that has timed out is not restarted, so changing the timeout must create a new Job.
   const limit = app.migrations?.timeout === undefined ? [] : [app.migrations.timeout];
   return digest([run, service.image, environment(app, service), app.database?.topology, ...limit]);
 }
 
-/** After the first: it may meet a database that is away, or has no account for it yet. Whoever waits for a release wants to know soon. */
+/**
+ * Retries cover a database that is down or does not have the account yet. There are few, so that a failing release is
+ * reported quickly.
+ */
 const TRIES = 2;
 const USUAL_RESOURCES = { cpu: 50, memory: 128 * 1024 ** 2 };
 

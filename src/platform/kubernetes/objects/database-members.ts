@@ -1,4 +1,4 @@
-/** What a database with several servers has beside what a single one has. Pure. */
+/** The additions that a database with several servers needs compared with a single server. Pure. */
 import type { StatefulSetSpec } from 'kubernetes-types/apps/v1.js';
 import type { Affinity, Container, ContainerPort, EnvVar } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
@@ -10,9 +10,9 @@ import { databaseServers, namesOf, PORTS, selectorOf } from './names.ts';
 import type { PodOptions } from './pod.ts';
 import { httpProbe, podFieldVariable } from './pod-parts.ts';
 
-/** Laid over what a single server has. */
+/** The settings that are merged over those of a single server. */
 export interface MembersDifference {
-  /** Of the StatefulSet. */
+  /** The StatefulSet's settings. */
   readonly set: Pick<StatefulSetSpec, 'updateStrategy'>;
   readonly pod: Pick<PodOptions, 'serviceAccountName' | 'affinity'>;
   readonly env: readonly EnvVar[];
@@ -20,10 +20,10 @@ export interface MembersDifference {
   readonly probes: Pick<Container, 'startupProbe'>;
 }
 
-/** How long an agent may take until it answers; s. */
+/** How long an agent may take to start responding, in seconds. */
 const START = 60;
 
-/** Undefined for a database with one server. */
+/** Returns undefined for a single server. */
 export function membersOf(app: App): MembersDifference | undefined {
   if (!hasSeveralServers(app.database)) return undefined;
   const { database } = namesOf(app.name);
@@ -33,11 +33,12 @@ export function membersOf(app: App): MembersDifference | undefined {
     host: `${pod}.${database}`,
     port: PORTS.member,
     agentPort: PORTS.state,
-    // Whatever the topology: servers that become a Galera cluster, or have been one, are both for a while.
+    // These are set for every topology, because servers that change to or from Galera need both kinds of port for a
+    // while.
     group: { groupPort: PORTS.group, transferPort: PORTS.transfer },
   }));
   return {
-    // One after the other, the primary last: the controller says when.
+    // The controller replaces the pods itself, one at a time and the primary last.
     set: { updateStrategy: { type: 'OnDelete' } },
     pod: {
       serviceAccountName: database,
@@ -64,7 +65,7 @@ export function membersOf(app: App): MembersDifference | undefined {
       { name: 'group', containerPort: PORTS.group, protocol: 'TCP' },
       { name: 'transfer', containerPort: PORTS.transfer, protocol: 'TCP' },
     ],
-    // Until it is ready it may have to copy all data, however long that takes.
+    // The startup probe checks liveness only, because a member may have to clone all data before it is ready.
     probes: {
       startupProbe: {
         ...httpProbe('/live', 'state'),
@@ -76,12 +77,15 @@ export function membersOf(app: App): MembersDifference | undefined {
   };
 }
 
-/** @param deleteData the lease goes with the data: it says which server has everything */
+/**
+ * @param deleteData whether the data is deleted with the App; the lease must live as long, because it says which server
+ * has every write
+ */
 export function memberObjects(app: App, about: About, deleteData: boolean): Manifest[] {
   const name = namesOf(app.name).database;
   const { owner: _, ...kept } = about;
   return [
-    // The members write into it themselves.
+    // The members write the lease into this ConfigMap themselves.
     manifest('v1 ConfigMap', name, deleteData ? about : kept, {}),
     ...serviceAccountObjects(name, about, [
       {
@@ -95,15 +99,16 @@ export function memberObjects(app: App, about: About, deleteData: boolean): Mani
 }
 
 /**
- * One server may be evicted at a time, and none that works while the primary has no standby. A pod is ready when its own server
- * answers, so all may be ready while no replica has everything: then the primary could not hand over, and a replica is what it waits for.
+ * Allows one eviction at a time, and none of a healthy server while the primary has no standby. A pod is ready when its
+ * own server responds, so all pods can be ready while no replica has caught up. The primary could not switch over then,
+ * and it needs the replicas to get a standby.
  */
 export function memberBudget(app: App, about: About, lease: Lease | undefined): Manifest {
   const isNeeded = lease !== undefined && lease.primary !== null && lease.standby === null;
   return manifest('policy/v1 PodDisruptionBudget', namesOf(app.name).database, about, {
     spec: {
       maxUnavailable: isNeeded ? 0 : 1,
-      // A server that does not work anyway holds no drain up.
+      // An unhealthy server must not block a node drain.
       unhealthyPodEvictionPolicy: isNeeded ? 'AlwaysAllow' : 'IfHealthyBudget',
       selector: { matchLabels: selectorOf(app.name, 'database') },
     },
@@ -111,8 +116,8 @@ export function memberBudget(app: App, about: About, lease: Lease | undefined): 
 }
 
 /**
- * Each on a node of its own, where there are so many, and in another zone. Not by topologySpreadConstraints: those that only
- * wish do nothing on nodes without a label for the zone.
+ * Prefers a separate node and zone for each server. It uses anti-affinity, because soft topology spread constraints
+ * have no effect on nodes without a zone label.
  */
 function apart(matchLabels: Record<string, string>): Affinity {
   const places = { 'kubernetes.io/hostname': 100, 'topology.kubernetes.io/zone': 50 };

@@ -1,4 +1,4 @@
-/** The objects of the application's own MariaDB: a StatefulSet, with a pod and a volume for each server. Pure. */
+/** The objects of a managed MariaDB: a StatefulSet with a pod and a volume for each server. Pure. */
 import type { PersistentVolumeClaim, PodSpec, Volume } from 'kubernetes-types/core/v1.js';
 import type { App, OwnDatabase } from '../../../app/model.ts';
 import type { Lease } from '../../../database/replication/lease.ts';
@@ -13,23 +13,26 @@ export interface DatabaseInput {
   readonly images: Images;
   readonly namespace: string;
   readonly owner: About['owner'];
-  /** The data goes when the App goes. */
+  /** Whether the data is deleted with the App. */
   readonly deleteData: boolean;
-  /** The roles of several servers now. */
+  /** The lease, which holds the current roles of several servers. */
   readonly lease?: Lease | undefined;
 }
 
-/** How long mariadbd may take to write everything down at its end, and to recover at its start; s. */
+/** How long mariadbd may take to flush at shutdown, and to recover at startup, in seconds. */
 const SHUTDOWN = 90;
 const RECOVERY = 600;
-/** After that its pod is marked for deletion; it is replaced only once it is certainly gone; s. */
+/**
+ * After this many seconds on an unreachable node, the pod is marked for deletion. It is only replaced once it is
+ * certainly gone.
+ */
 const LEAVE_DEAD_NODE = 30;
 const MEBIBYTE = 1024 ** 2;
-/** What mariadbd and the agent need beside the buffer pool; bytes. */
+/** The memory that mariadbd and the agent need in addition to the buffer pool, in bytes. */
 const BESIDE_BUFFER_POOL = 256 * MEBIBYTE;
-/** Where the agent finds the accounts: one file each, named by the account. */
+/** The folder in which the agent finds one password file for each account. */
 const ACCOUNTS_FOLDER = '/var/run/holdfast-accounts';
-/** By which Prometheus usually finds what it asks. */
+/** The conventional annotations for Prometheus scraping. */
 const METRICS = {
   'prometheus.io/scrape': 'true',
   'prometheus.io/port': String(PORTS.state),
@@ -37,10 +40,10 @@ const METRICS = {
 };
 const DATA_FOLDER = '/var/lib/holdfast';
 const RECORD_FOLDER = '/var/run/holdfast-record';
-/** In the ConfigMap with the record. */
+/** The key in the data record's ConfigMap. */
 export const RECORD_KEY = 'record.json';
 
-/** None when the database is not Holdfast's own. */
+/** Returns no objects unless Holdfast manages the database. */
 export function databaseObjects(input: DatabaseInput): WantedObject[] {
   const { app, namespace, owner } = input;
   if (app.database === undefined || app.database.topology === 'external') return [];
@@ -59,7 +62,7 @@ export function databaseObjects(input: DatabaseInput): WantedObject[] {
   ].map((object) => ({ phase: 'database', part: 'database', manifest: object }));
 }
 
-/** The Secret with the password of each account. */
+/** Returns the name of the Secret with the accounts' passwords. */
 export function accountsSecret(app: App): string {
   const { database, name } = app;
   return (database?.topology === 'external' ? undefined : database?.existingSecret) ?? namesOf(name).database;
@@ -88,7 +91,7 @@ function statefulSet(input: DatabaseInput, database: OwnDatabase, { about, membe
     spec: {
       serviceName: name,
       replicas: database.instances,
-      // Otherwise a pod that never got ready would not be replaced by a better one (kubernetes#67250).
+      // With `OrderedReady`, a pod that never became ready would not be replaced by a fixed one (kubernetes#67250).
       podManagementPolicy: 'Parallel',
       revisionHistoryLimit: 3,
       selector: { matchLabels: selectorOf(app.name, 'database') },
@@ -178,7 +181,7 @@ function databasePod(
   });
 }
 
-/** Of several servers with the certificate that they share. */
+/** With several servers, the volume also holds their shared certificate. */
 function accountsVolume(app: App, areSeveral: boolean): Omit<Volume, 'name'> {
   const defaultMode = 0o440;
   const secretName = accountsSecret(app);

@@ -1,6 +1,7 @@
 /**
- * Whether the database could be started as it is wanted, tried beside the server that runs: a Job with the new image that takes
- * what the new server takes more than the old one, on the same node. A server that runs is not ended for one that can't start. Pure.
+ * The preflight Job that checks whether the desired database server could start, so that a running server is never
+ * stopped for one that cannot. It runs the new image on the old server's node and requests the additional resources
+ * that the new server needs. Pure.
  */
 import type { Container } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
@@ -13,19 +14,19 @@ import { labelsOf, namesOf, selectorOf } from './names.ts';
 import { jobSpec } from './pod.ts';
 import { binarySize, HOLDFAST_USER, milliCores, OWN_SECURITY } from './pod-parts.ts';
 
-/** The name of the trial's part, by which its objects are labelled. */
+/** The component label of preflight Jobs. */
 export const TRIAL = 'database-trial';
-/** Long after it was of use; s. */
+/** How long a finished Job is kept, in seconds. This is much longer than it is needed. */
 const KEPT = 3_600;
 
 interface Needs {
   readonly image: string;
-  /** Thousandths of a core, and bytes. */
+  /** CPU is in millicores, and memory in bytes. */
   readonly cpu: number;
   readonly memory: number;
 }
 
-/** Undefined when the server that runs has the image already, and as much as is wanted. */
+/** Returns undefined when the running server already has the desired image and at least the desired resources. */
 export function databaseTrial(
   app: App,
   { wanted, live }: { readonly wanted: KubeObject; readonly live: KubeObject },

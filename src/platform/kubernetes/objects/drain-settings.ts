@@ -1,38 +1,47 @@
-/** What the container that holds an instance's end back is told by its environment. */
+/** The settings of the drain sidecar, which it reads from its environment. */
 import { durationIn, textIn, type Environment } from '../../../base/environment.ts';
 
-/** How long routers are asked to let the users go when they do not answer; ms. Pods have as long beyond their drain time. */
+/**
+ * How long the sidecar keeps asking unresponsive routers to release the remaining users, in ms. A pod's grace period
+ * includes this on top of the drain time.
+ */
 export const RELEASED_WITHIN = 10_000;
 
-/** The two preStop hooks of a pod start together. On a busy node the one that writes the file may be this much later; ms. */
+/**
+ * How long the sidecar waits for the termination file, in ms. A pod's two preStop hooks start together, but on a busy
+ * node the one that writes the file can be late.
+ */
 const TERMINATION_WITHIN = 10_000;
 
 export interface DrainSettings {
   readonly service: string;
   /** The pod's name, which is the instance id. */
   readonly instance: string;
-  /** DNS name that has the address of every router. */
+  /** A DNS name that resolves to every router. */
   readonly routers: string;
   readonly tokenFile: string;
-  /** How long users may stay once the instance is to end; ms. */
+  /** How long users may stay after the drain starts, in ms. */
   readonly drain: number;
-  /** Exists once the pod terminates. A pod that an earlier version has defined lacks it, and there any request begins a drain. */
+  /**
+   * The file that appears when the pod starts terminating. Pods from earlier versions have none, and there any request
+   * starts a drain.
+   */
   readonly termination?: { readonly file: string; readonly within: number };
-  /** Where the instance says what it still has, if it hands its sessions over. */
+  /** With handoff, the port and token for querying the instance's remaining sessions. */
   readonly sessions?: { readonly port: number; readonly tokenFile: string };
-  /** What it listens at; by default all addresses of the pod. */
+  /** The address to listen on. The default is all addresses of the pod. */
   readonly host: string | undefined;
 }
 
 /**
- * How long the end of an instance is held back at most; ms. Where sessions are handed over, no users have to be let go: the
- * time for that belongs to the sessions, too.
+ * Returns the longest time that termination is delayed, in ms. With handoff no users have to be released, so that time
+ * is also available for moving sessions.
  */
 export function heldBackFor({ drain, sessions }: Pick<DrainSettings, 'drain' | 'sessions'>): number {
   return sessions === undefined ? drain : drain + RELEASED_WITHIN;
 }
 
-/** @throws UserError that names the variable which is missing */
+/** @throws UserError that names the missing variable */
 export function drainSettings(env: Environment): DrainSettings {
   return {
     service: textIn(env, 'HOLDFAST_SERVICE'),

@@ -1,14 +1,20 @@
-/** How long the users of a leaving instance may stay on a cluster. Pure. */
+/** The effective drain time of an instance on Kubernetes. Pure. */
 import type { Service } from '../../../app/model.ts';
 import { END_MARGIN } from '../../../scaling/end-margin.ts';
 import { RELEASED_WITHIN } from './drain-settings.ts';
 
-/** Autoscalers of nodes wait so long for a pod, unless told otherwise, and then end it by force; ms. */
+/** By default, node autoscalers wait this many ms for a pod before they kill it. */
 const AUTOSCALERS_WAIT = 600_000;
-/** What of the drain time may be given up for that; ms. Who asks for more than it covers has to tell the autoscaler. */
+/**
+ * The most that the drain time is shortened to fit that limit, in ms. For a longer drain, the autoscaler must be
+ * configured to wait.
+ */
 const MOST_LESS = 30_000;
 
-/** `drain`, or a little less where that lets the whole end of the pod fit into what autoscalers of nodes give it; ms. */
+/**
+ * Returns `drain` in ms, shortened slightly if that makes the pod's whole termination fit into the node autoscalers'
+ * limit.
+ */
 export function leaveTime({ stateful, stop }: Pick<Service, 'stateful' | 'stop'>): number {
   const { drain = 0 } = stateful ?? {};
   const excess = drain + RELEASED_WITHIN + stop + END_MARGIN - AUTOSCALERS_WAIT;

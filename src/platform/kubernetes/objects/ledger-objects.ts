@@ -1,4 +1,7 @@
-/** The objects of an application's ledger: two processes, of which one numbers entries, and what both need. Pure. */
+/**
+ * The objects of an application's ledger: a leader that sequences entries, a standby, and their supporting objects.
+ * Pure.
+ */
 import type { PodSpec } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import {
@@ -21,7 +24,7 @@ export interface LedgerInput {
   readonly ipv6?: boolean;
   readonly deleteData?: boolean;
   readonly lacksZones?: boolean;
-  /** Of the database's URL, which the processes read at their start: another one replaces them. */
+  /** A digest of the database URL. The processes only read the URL at startup, so a change must replace them. */
   readonly revision: string;
 }
 
@@ -30,7 +33,7 @@ const GRACE = 10;
 const MEBIBYTE = 1024 ** 2;
 const SECRETS = '/var/run/holdfast-ledger';
 
-/** None for an application without a ledger. */
+/** Returns no objects for an application without a ledger. */
 export function ledgerObjects({
   app,
   images,
@@ -50,7 +53,7 @@ export function ledgerObjects({
     ...(owner === undefined ? {} : { owner }),
   };
   const objects = [
-    // The processes write the last checkpoint of each log here. It stays as long as the data and the key do.
+    // The processes write each log's last checkpoint here. It lives as long as the data and the signing key.
     manifest('v1 ConfigMap', name, deleteData === true ? about : { namespace, labels: about.labels }, {}),
     ...serviceAccountObjects(name, about, [
       { apiGroups: [''], resources: ['configmaps'], resourceNames: [name], verbs: ['list', 'patch'] },

@@ -1,4 +1,4 @@
-/** The Job in whose pod users are played, for `capacity` and `drill`, and the Secret with what it has to know. Pure. */
+/** The Job that runs virtual users for `capacity` and `drill`, and the Secret with its input. Pure. */
 import type { Affinity } from 'kubernetes-types/core/v1.js';
 import type { App } from '../../../app/model.ts';
 import type { OwnerReference } from '../../../kube/kube-object.ts';
@@ -8,7 +8,7 @@ import { jobSpec, type PodOptions } from './pod.ts';
 import { OWN_SECURITY, ownResources } from './pod-parts.ts';
 import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 
-/** Where the pod finds the files of the Secret. */
+/** The folder at which the Secret is mounted. */
 export const LOAD_FOLDER = '/var/run/holdfast-load';
 
 export interface LoadJobInput {
@@ -16,16 +16,16 @@ export interface LoadJobInput {
   readonly namespace: string;
   readonly owner: OwnerReference;
   readonly name: string;
-  /** Of the application's own routers, which are of the same program. */
+  /** The image of the application's routers, which also contains the load generator. */
   readonly image: string;
   readonly pullPolicy: string;
 }
 
-/** Whoever has started it watches it much closer; this is for what nobody thought of; s. */
+/** A last-resort deadline, in seconds. The command that starts the Job normally stops it much earlier. */
 const LONGEST = 4 * 3_600;
-/** What has ended is removed also when whoever started it is gone; s. */
+/** A finished Job is deleted after this many seconds, even if the command that started it is gone. */
 const KEPT = 30;
-/** For users to leave, and for what they added to be removed; s. */
+/** The time for virtual users to finish and for their data to be cleaned up, in seconds. */
 const GRACE = 120;
 const MEBIBYTE = 1024 ** 2;
 
@@ -49,7 +49,10 @@ export function loadJob(input: LoadJobInput): Manifest {
   );
 }
 
-/** The Job owns it, so it goes with the Job. @param files by name */
+/**
+ * The Job owns the Secret, so both are deleted together.
+ * @param files the content of each file, by name
+ */
 export function loadSecret(
   job: About['owner'],
   { app, namespace, name }: LoadJobInput,
@@ -93,7 +96,7 @@ function loadPod({ app, name, image, pullPolicy }: LoadJobInput): PodOptions {
   };
 }
 
-/** Users do not take processors from the application, where there is a node without it. */
+/** Prefers a node without the application's pods, so that the load generator does not take CPU from them. */
 function besideNobodyOf({ name }: App): Affinity {
   const podAffinityTerm = {
     topologyKey: 'kubernetes.io/hostname',

@@ -1,4 +1,4 @@
-/** Objects as they are sent to the API server, and digests of what they are made from. Pure. */
+/** Builds the objects that are sent to the API server, and digests of their inputs. Pure. */
 import type { Deployment, StatefulSet } from 'kubernetes-types/apps/v1.js';
 import type { HorizontalPodAutoscaler } from 'kubernetes-types/autoscaling/v2.js';
 import type { Job } from 'kubernetes-types/batch/v1.js';
@@ -9,23 +9,23 @@ import type { PolicyRule, Role, RoleBinding } from 'kubernetes-types/rbac/v1.js'
 import { shortDigest } from '../../../base/digest.ts';
 import type { KubeObject, OwnerReference } from '../../../kube/kube-object.ts';
 
-/** An object with whatever its kind has beside the metadata. */
+/** An object of any kind. */
 export type Manifest = KubeObject & Readonly<Record<string, unknown>>;
 
-/** Which phase of the plan brings an object about. */
+/** The phase of the plan that applies an object. */
 export type ObjectPhase = 'database' | 'services' | 'routes';
 
-/** An object that is wanted, and what it belongs to. */
+/** A desired object, and the phase and component that it belongs to. */
 export interface WantedObject {
   readonly phase: ObjectPhase;
-  /** A service, or database, migrations, router. */
+  /** The name of a service or of a built-in component, such as `database` or `router`. */
   readonly part: string;
   readonly manifest: Manifest;
 }
 
 export interface About {
   readonly namespace: string;
-  /** The App; what it owns is removed with it. */
+  /** The App. Objects that it owns are deleted with it. */
   readonly owner?: OwnerReference;
   readonly labels: Record<string, string>;
   readonly annotations?: Record<string, string>;
@@ -89,12 +89,12 @@ export function disruptionBudget(name: string, about: About, matchLabels: Record
   });
 }
 
-/** 16 hex characters of a value's content; the order of keys is part of it. */
+/** Returns a short digest of a value's JSON, which depends on the order of keys. */
 export function digest(value: unknown): string {
   return shortDigest(JSON.stringify(value));
 }
 
-/** The mark that an object goes when `owner` goes. */
+/** Returns an owner reference to this object, which makes Kubernetes delete the dependents with it. */
 export function ownerOf({ apiVersion, kind, metadata }: KubeObject): OwnerReference {
   const { name, uid = '' } = metadata;
   return { apiVersion, kind, name, uid, controller: true, blockOwnerDeletion: true };

@@ -1,4 +1,4 @@
-/** The Jobs that apply one set of migrations, one for each phase. Named by what they apply; never changed. Pure. */
+/** The Jobs that apply a migration set, one for each phase. A Job is named after its set and never modified. Pure. */
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import { migrationFiles, migratorContainer, SCRATCH_VOLUME, type MigrationFiles } from './added-parts.ts';
@@ -15,30 +15,35 @@ export interface JobInput {
   readonly namespace: string;
   readonly owner: About['owner'];
   readonly extent: JobExtent;
-  /** Names of the files of a contract, as far as they are known. */
+  /** The names of the contract files, if they are known. */
   readonly contracts?: readonly string[];
 }
 
-/** `expand` leaves the contract to a Job of its own; `everything` is for a database that no version has worked on. */
+/**
+ * `expand` leaves the contract phase to a separate Job. `everything` is for a database that no version has used yet.
+ */
 export type JobExtent = 'expand' | 'everything' | 'contract';
 
-/** Only a human can correct what makes the migrator end with this code. */
+/** The migrator's exit code for a failure that needs manual intervention. */
 const NEEDS_A_HUMAN = 2;
-/** Tries for what may pass by itself: a database that is away, a node that goes. */
+/** The number of retries for transient failures, such as a database outage or a lost node. */
 const TRIES = 20;
-/** The shadow server beside the migrator takes some 90 MiB; a large data file is held in memory several times. */
+/** The shadow database needs about 90 MiB, and a large data file is held in memory several times over. */
 const RESOURCES = ownResources(50, 192 * 1024 ** 2, 768 * 1024 ** 2);
 
-/** Identity of what a Job would apply, and where. The data of a single server is that of the several that it becomes. */
+/**
+ * Returns the hash of what a Job applies and where. Changing from one server to several keeps the data, so it keeps the
+ * hash.
+ */
 export function migrationSetOf({ database }: App, files: MigrationFiles): string {
   const topology = hasSeveralServers(database) ? 'single' : database?.topology;
   return digest([files, topology]);
 }
 
-/** Where Kubernetes takes a container's last words from. */
+/** The file from which Kubernetes reads a container's termination message. */
 const LAST_WORDS = '/dev/termination-log';
 
-/** How long a migrator waits for a database that is being set up, and for its account there. */
+/** How long the migrator waits for a new database and its account to become available. */
 const DATABASE_WAIT = '60s';
 
 function argumentsOf(extent: JobExtent): string[] {

@@ -1,43 +1,47 @@
-/** What the objects of one application are called, and the labels by which they are found. Pure. */
+/** The names of an application's objects, and their labels, annotations and ports. Pure. */
 import type { App } from '../../../app/model.ts';
 
-/** The label that every object of an application has. */
+/** The label on every object of an application. */
 export const APP_LABEL = 'holdfast.dev/app';
-/** The label of a service's objects and pods. */
+/** The label on a service's objects and pods. */
 export const SERVICE_LABEL = 'holdfast.dev/service';
-/** The label of a node that names its zone. */
+/** The label that holds a node's zone. */
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
-/** Annotations of pods and objects that the controller works from. */
+/** The annotations that the controller reads and writes. */
 export const ANNOTATIONS = {
-  /** On pods and Deployments: identity of what the service's own part of a pod is made from. */
+  /** On pods and Deployments: the revision hash. */
   template: 'holdfast.dev/template',
-  /** On the Job of a contract: `contract`. */
+  /** On a contract Job: the value `contract`. */
   phase: 'holdfast.dev/phase',
-  /** Likewise: the names of its files as JSON, where they were known; the pod that told them may go. */
+  /** On a contract Job: its file names as JSON, if they were known. The pod that reported them may be deleted. */
   contracts: 'holdfast.dev/contracts',
-  /** On every object: digest of what it was last made from, so that a key that is dropped is noticed. */
+  /** On every object: a digest of the last applied manifest, which reveals a removed field. */
   applied: 'holdfast.dev/applied',
-  /** On a Deployment: its pods as they were made, as JSON; kept until the service itself changes. */
+  /** On a Deployment: its pod template as JSON, which is reused until the service itself changes. */
   pod: 'holdfast.dev/pod',
-  /** On the database's pod: version of the Secret with the accounts; a change makes the kubelet hand it over at once. */
+  /**
+   * On a database pod: the version of the accounts Secret. Changing it makes the kubelet refresh the mount immediately.
+   */
   accounts: 'holdfast.dev/accounts',
-  /** On the database's pod: changed with the record when data is accepted, for the same reason. */
+  /** On a database pod: changed together with the data record when restored data is accepted, for the same reason. */
   record: 'holdfast.dev/record',
   /** On the ledger's ConfigMap: why the ledger has halted. The ledger writes it. */
   ledgerHalt: 'holdfast.dev/ledger-halt',
-  /** On an App: numbers asked for by `scale`, as JSON. */
+  /** On an App: the overrides from `holdfast scale`, as JSON. */
   scale: 'holdfast.dev/scale',
-  /** On an App: how often each service was restarted by hand, as JSON. */
+  /** On an App: the number of manual restarts of each service, as JSON. */
   restarts: 'holdfast.dev/restarts',
-  /** On an App: all that the last release of Helm wants, as JSON; and the digest of the one that was taken over. */
+  /**
+   * On an App: the whole spec of the last Helm release as JSON, and the digest of the release that was last adopted.
+   */
   release: 'holdfast.dev/release',
   taken: 'holdfast.dev/taken',
-  /** On an App: `true` lets data and passwords go with it. */
+  /** On an App: `true` deletes the data and passwords together with the App. */
   deleteData: 'holdfast.dev/delete-data',
 } as const;
 
-/** The port that every instance listens on, and those of Holdfast's own parts. */
+/** The port that every instance listens on, and the ports of Holdfast's components. */
 export const PORTS = {
   service: 8080,
   state: 8081,
@@ -46,31 +50,34 @@ export const PORTS = {
   pins: 1024,
   sessions: 7071,
   ledger: 8082,
-  /** Of several servers a proxy listens there, in the pod of each; at the next two the server itself, and the proxy for reads. */
+  /**
+   * With several servers, each pod's proxy listens on `database` and `databaseReads`, and the server itself on
+   * `member`.
+   */
   database: 3306,
   member: 3307,
   databaseReads: 3308,
-  /** Servers of a Galera cluster speak with each other there, and get the writes that they lack. */
+  /** Galera's ports for group communication and for incremental state transfer (IST). */
   group: 4567,
   transfer: 4568,
 } as const;
 
 export interface Names {
   readonly database: string;
-  /** What the database's servers know each other by. */
+  /** The Secret with the certificate that the database servers share. */
   readonly certificate: string;
-  /** The last stamp that was seen in the database's data. */
+  /** The ConfigMap with the last stamp that was seen in the database's data. */
   readonly record: string;
   readonly urls: string;
   readonly generated: string;
   readonly internal: string;
-  /** The tokens of services that hand sessions over, a key each. */
+  /** The Secret with one token for each service with handoff. */
   readonly sessions: string;
   readonly ledger: string;
   readonly router: string;
   readonly routers: string;
   readonly routing: string;
-  /** What the controller remembers. */
+  /** The ConfigMap with the controller's state. */
   readonly memory: string;
   service(service: string): string;
   owners(service: string): string;
@@ -79,7 +86,7 @@ export interface Names {
   trial(hash: string): string;
 }
 
-/** The names of everything that belongs to the application `app`. */
+/** Returns the names of the objects of the application `app`. */
 export function namesOf(app: string): Names {
   return {
     database: `${app}-database`,
@@ -96,21 +103,21 @@ export function namesOf(app: string): Names {
     memory: `${app}-holdfast`,
     service: (service) => `${app}-${service}`,
     owners: (service) => `${app}-${service}-owners`,
-    // A Job's name is a label of its pods: 63 characters at most, of which the application's has up to 40.
+    // A Job's name becomes a pod label, so it is limited to 63 characters. The application's name takes up to 40.
     migration: (hash) => `${app}-migrate-${hash.slice(0, 12)}`,
     contract: (hash) => `${app}-contract-${hash.slice(0, 12)}`,
     trial: (hash) => `${app}-trial-${hash.slice(0, 12)}`,
   };
 }
 
-/** The servers of the application's own database: their pods, and the claims of their volumes, as the StatefulSet names them. */
+/** Returns the pod and volume claim names of a managed database's servers, as the StatefulSet assigns them. */
 export function databaseServers({ name, database }: App): readonly { pod: string; claim: string }[] {
   const count = database === undefined || database.topology === 'external' ? 0 : database.instances;
   const pods = Array.from({ length: count }, (_, ordinal) => `${namesOf(name).database}-${ordinal}`);
   return pods.map((pod) => ({ pod, claim: `data-${pod}` }));
 }
 
-/** The labels of one part of an application; `part` is a service or one of database, migrations, ledger, router. */
+/** Returns the labels of a component. `part` is a service's name, `database`, `migrations`, `ledger` or `router`. */
 export function labelsOf(app: string, part: string, service?: string): Record<string, string> {
   return {
     'app.kubernetes.io/managed-by': 'holdfast',
@@ -121,12 +128,12 @@ export function labelsOf(app: string, part: string, service?: string): Record<st
   };
 }
 
-/** The labels that select the pods of one part; never those that may change. */
+/** Returns the selector for a component's pods. It only uses labels that never change. */
 export function selectorOf(app: string, part: string, service?: string): Record<string, string> {
   return service === undefined
     ? { 'app.kubernetes.io/name': part, [APP_LABEL]: app }
     : { [APP_LABEL]: app, [SERVICE_LABEL]: service };
 }
 
-/** The Lease by which one of the controllers leads. */
+/** The Lease for the controllers' leader election. */
 export const CONTROLLER_LEASE = 'holdfast-controller';

@@ -1,4 +1,4 @@
-/** What the ConfigMap of a service's owners holds: the table, and what became of it of late. Pure. */
+/** Builds the data of a service's owner table ConfigMap: the table and its recent history. Pure. */
 import { OperationError } from '../../../base/errors.ts';
 import { encodeStored } from '../../../routing/hand-over/stored-table.ts';
 import type { OwnerTable } from '../../../routing/owner-table.ts';
@@ -7,11 +7,11 @@ import { parseHistoryText, withChange, type TableChange } from '../../../routing
 
 export interface NextTable extends Pick<TableChange, 'at' | 'reason'> {
   readonly table: OwnerTable;
-  /** The form that it is stored in, for whoever has it already. */
+  /** The table's storage encoding, if the caller has already computed it. */
   readonly stored?: object;
 }
 
-/** @param published what the ConfigMap holds now, if there is one */
+/** @param published the ConfigMap's current data, if it exists */
 export function ownersData(
   published: Readonly<Record<string, string>> | undefined,
   { table, stored, at, reason }: NextTable,
@@ -26,7 +26,7 @@ export function ownersData(
   };
 }
 
-/** One that was damaged by hand is as good as none. */
+/** A corrupt table counts as missing. */
 function readable(text: string, decode: typeof decodeStoredText): OwnerTable | undefined {
   try {
     return decode(text);

@@ -1,4 +1,4 @@
-/** The pieces that pods of every kind share. They pass the restricted Pod Security Standard. */
+/** Building blocks for containers and pods. The security contexts satisfy the restricted Pod Security Standard. */
 import type {
   EnvVar,
   Probe,
@@ -17,7 +17,7 @@ export const CONTAINER_SECURITY: SecurityContext = {
   capabilities: { drop: ['ALL'] },
 };
 
-/** For containers of Holdfast's own, which write into volumes only. */
+/** The security context of Holdfast's own containers, which only write to volumes. */
 export const OWN_SECURITY: SecurityContext = {
   ...CONTAINER_SECURITY,
   readOnlyRootFilesystem: true,
@@ -26,21 +26,25 @@ export const OWN_SECURITY: SecurityContext = {
   runAsGroup: HOLDFAST_USER,
 };
 
-/** What Holdfast's images are called on this cluster. */
+/** The names of Holdfast's images on this cluster. */
 export interface Images {
   readonly holdfast: string;
   readonly database: string;
   readonly pullPolicy: string;
 }
 
-/** Volumes that an autoscaler of nodes may throw away with the pod; without a word it would keep the node for them. */
+/**
+ * The annotation that lists the volumes that a node autoscaler may discard. Without it, they would keep the node from
+ * being removed.
+ */
 export const LOCAL_VOLUMES = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes';
 
 /**
- * Prefers different nodes and zones for the pods of one part. Each revision counts by itself, so that old pods don't skew a release.
- * It is no requirement, because a full node would then keep pods pending. It is no anti-affinity, for which GKE Autopilot demands
- * larger CPU requests.
- * @param lacksZones The scheduler skips all preferences on a node that lacks the label of any of them, so the zone is left out then.
+ * Prefers different nodes and zones for a component's pods. Each revision is counted separately, so that old pods do
+ * not skew a rollout. It is a preference, because a requirement would leave pods pending when a node is full. It is not
+ * anti-affinity, for which GKE Autopilot demands larger CPU requests.
+ * @param lacksZones leaves out the zone, because the scheduler ignores all constraints on a node that lacks the label
+ * of any of them
  */
 export function spread(
   labels: Record<string, string>,
@@ -56,7 +60,10 @@ export function spread(
   }));
 }
 
-/** Requests, and for memory a limit: a CPU that is free may be used. */
+/**
+ * Returns the requests, and a memory limit if the user has set the memory. CPU has no limit, so that idle CPU can be
+ * used.
+ */
 export function resources(wanted: Resources | undefined, usual: Required<Resources>): ResourceRequirements {
   const { cpu = usual.cpu, memory = usual.memory } = wanted ?? {};
   return {
@@ -65,7 +72,7 @@ export function resources(wanted: Resources | undefined, usual: Required<Resourc
   };
 }
 
-/** What a part of Holdfast itself needs, with a bound on its memory. */
+/** Returns the requests and the memory limit of one of Holdfast's own containers. */
 export function ownResources(cpu: number, memory: number, limit: number): ResourceRequirements {
   return {
     requests: { cpu: milliCores(cpu), memory: binarySize(memory) },
@@ -73,12 +80,18 @@ export function ownResources(cpu: number, memory: number, limit: number): Resour
   };
 }
 
-/** The way in which the API server itself writes it: `250m`, `2`. @param cores in thousandths */
+/**
+ * Formats CPU in the API server's canonical form, such as `250m` or `2`.
+ * @param cores in millicores
+ */
 export function milliCores(cores: number): string {
   return cores % 1000 === 0 ? String(cores / 1000) : `${cores}m`;
 }
 
-/** The way in which the API server itself writes it: `256Mi`, `1Gi`. @param bytes a whole number */
+/**
+ * Formats a size in the API server's canonical form, such as `256Mi` or `1Gi`.
+ * @param bytes a whole number
+ */
 export function binarySize(bytes: number): string {
   const units = ['', 'Ki', 'Mi', 'Gi', 'Ti'];
   const scale = (value: number, unit: number): string =>
@@ -88,7 +101,7 @@ export function binarySize(bytes: number): string {
   return scale(bytes, 0);
 }
 
-/** Whole seconds, rounded up. */
+/** Converts ms to whole seconds, rounding up. */
 export function seconds(ms: number): number {
   return Math.ceil(ms / 1000);
 }

@@ -1,4 +1,6 @@
-/** What an application comes to on a cluster: its objects, and which of them follow what. Pure. */
+/**
+ * A resolved application on Kubernetes, and the choice between the objects of the desired and the active spec. Pure.
+ */
 import type { Prepared } from '../../platform.ts';
 import { digest, type WantedObject } from './manifest.ts';
 import { ANNOTATIONS } from './names.ts';
@@ -12,7 +14,7 @@ export function wantedObjects(wanted: ClusterPrepared, inForce: ClusterPrepared)
   return chosen(wanted, inForce).map(stamped);
 }
 
-/** One of them, without the cost of marking all. */
+/** Returns one desired object, without the cost of hashing all of them. */
 export function wantedObject(
   wanted: ClusterPrepared,
   inForce: ClusterPrepared,
@@ -27,7 +29,7 @@ interface Named {
   readonly name: string;
 }
 
-/** As `wantedObject`, without its mark. */
+/** Like `desiredObject`, but without the hash annotation. */
 export function chosenObject(
   wanted: ClusterPrepared,
   inForce: ClusterPrepared,
@@ -42,7 +44,7 @@ export function chosenObject(
   return chosen(only(wanted), only(inForce))[0];
 }
 
-/** The database follows what is wanted, services and routes what is in force. */
+/** The database, ledger and Secrets follow the desired spec. Services and routes follow the active spec. */
 export function chosen(wanted: ClusterPrepared, inForce: ClusterPrepared): WantedObject[] {
   const isFoundation = ({ phase }: WantedObject): boolean => phase === 'database';
   return [
@@ -51,7 +53,7 @@ export function chosen(wanted: ClusterPrepared, inForce: ClusterPrepared): Wante
   ];
 }
 
-/** What is in force keeps what it was started with, be it a whole database, until something else is in force. */
+/** The active spec keeps the objects that it needs, even a whole database, until another spec becomes active. */
 function withStillUsed(wanted: readonly WantedObject[], inForce: readonly WantedObject[]): WantedObject[] {
   const keyOf = ({ manifest: { kind, metadata } }: WantedObject): string => `${kind} ${metadata.name}`;
   const used = new Map(inForce.map((object) => [keyOf(object), object]));
@@ -62,7 +64,10 @@ function withStillUsed(wanted: readonly WantedObject[], inForce: readonly Wanted
   ];
 }
 
-/** A Secret has the keys of both; the migrator alone works for what is wanted. */
+/**
+ * A Secret gets the keys of both specs. The active spec's values win, except for the migrator's, which works for the
+ * desired spec.
+ */
 function withKeysOf(wanted: WantedObject, used: WantedObject | undefined): WantedObject {
   if (used === undefined || used === wanted || wanted.manifest.kind !== 'Secret') return wanted;
   const next = dataOf(wanted);
@@ -76,10 +81,13 @@ function dataOf({ manifest }: WantedObject): Readonly<Record<string, unknown>> {
   return (manifest['data'] ?? {}) as Readonly<Record<string, unknown>>;
 }
 
-/** A key that is dropped can be seen only by this mark: comparing with what is there would not miss it. */
+/**
+ * Adds the hash annotation. Only this reveals a removed field, because the comparison with the live object ignores
+ * extra fields.
+ */
 export function stamped(object: WantedObject): WantedObject {
   const { manifest } = object;
-  // A digest of secrets would tell whoever may read annotations that one has changed.
+  // A digest of a Secret's values would show everyone who can read annotations that a value has changed.
   const mark = digest(manifest.kind === 'Secret' ? Object.keys(dataOf(object)).toSorted() : manifest);
   const annotations = { ...manifest.metadata.annotations, [ANNOTATIONS.applied]: mark };
   return { ...object, manifest: { ...manifest, metadata: { ...manifest.metadata, annotations } } };

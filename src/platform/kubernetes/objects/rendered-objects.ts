@@ -1,4 +1,7 @@
-/** What the controller would make of a spec, without a cluster: for people to read. No value of a Secret is in it. Pure. */
+/**
+ * Renders the objects that the controller would create, without a cluster, for `holdfast render --objects`. Secret
+ * values are left out. Pure.
+ */
 import type { App } from '../../../app/model.ts';
 import { adminUser, migratorUser, serviceUser } from '../../../database/accounts.ts';
 import { instanceCount } from '../../../scaling/instance-count.ts';
@@ -22,10 +25,13 @@ export interface Rendering {
   readonly images: Images;
 }
 
-/** Stands for the identity that the cluster gives. */
+/** A placeholder for the UID that the cluster assigns. */
 const UID = '00000000-0000-0000-0000-000000000000';
 
-/** In the order in which they are brought about. @throws UserError for what a cluster can't have */
+/**
+ * Returns the objects in the order in which they are applied.
+ * @throws UserError for a setting that a cluster does not support
+ */
 export function renderedObjects(app: App, { namespace, images }: Rendering): Manifest[] {
   const around = surroundings(app, { namespace, images });
   const files = app.database === undefined ? undefined : migrationSource(app);
@@ -58,7 +64,7 @@ function surroundings(app: App, { namespace, images }: Rendering): Surroundings 
   };
 }
 
-/** A Secret of the user's is taken to be as it has to be. */
+/** Stands in for the user's Secret, which is assumed to be complete. */
 function accounts(app: App, name: string): Secret {
   const users = [adminUser, migratorUser, ...app.services.map((service) => serviceUser(service.name))];
   const data = Object.fromEntries(users.map((user) => [user, '']));

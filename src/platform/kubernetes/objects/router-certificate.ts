@@ -1,4 +1,4 @@
-/** The certificate in a Secret of type kubernetes.io/tls. Pure. */
+/** Reads the certificate from a Secret of type kubernetes.io/tls. Pure. */
 import { UserError } from '../../../base/errors.ts';
 import type { App } from '../../../app/model.ts';
 import {
@@ -14,7 +14,7 @@ export interface TlsSecret extends KubeObject {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/** @throws UserError when it has none that can be used; it has nothing of the key */
+/** @throws UserError when there is no usable certificate; the message contains nothing of the private key */
 export function certificateOf({ metadata, data }: TlsSecret): Certificate {
   const [chain = '', key = ''] = [CERTIFICATE_KEY, PRIVATE_KEY].map((name) =>
     Buffer.from(data?.[name] ?? '', 'base64').toString(),
@@ -23,8 +23,9 @@ export function certificateOf({ metadata, data }: TlsSecret): Certificate {
 }
 
 /**
- * What is wrong with the certificate, for people; undefined without HTTPS, too. It stops nothing: routers
- * keep the one that they have. @param now ms since the epoch
+ * Describes what is wrong with the certificate. Returns undefined if nothing is, or if HTTPS is off. A problem blocks
+ * nothing, because routers keep the certificate that they have.
+ * @param now in ms since the epoch
  */
 export function certificateProblem(
   { router: { tls } }: App,

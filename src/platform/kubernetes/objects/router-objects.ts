@@ -1,4 +1,4 @@
-/** The objects of an application's routers: HAProxy with its driver, two or more. Pure. */
+/** The objects of an application's routers. Each pod runs HAProxy and the process that configures it. Pure. */
 import type { PodSpec, ServicePort } from 'kubernetes-types/core/v1.js';
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
@@ -30,11 +30,11 @@ export interface RouterInput {
   readonly namespace: string;
   readonly owner: About['owner'];
   readonly structure: PublishedStructure;
-  /** Some node has no zone label. */
+  /** Whether some node has no zone label. */
   readonly lacksZones?: boolean;
 }
 
-/** How long a router may finish requests that are under way; s. */
+/** How long a terminating router may take to finish requests in flight, in seconds. */
 const GRACE = 60;
 const MEBIBYTE = 1024 ** 2;
 
@@ -56,7 +56,7 @@ export function routerObjects(input: RouterInput): WantedObject[] {
   return objects.map((object) => ({ phase: 'routes', part: 'router', manifest: object }));
 }
 
-/** Where users reach the application: the Ingress, or the Service from inside the cluster. */
+/** Returns the application's URL: that of the Ingress, or else that of the Service inside the cluster. */
 export function publicUrl({ name, router }: App, namespace: string): string {
   const { ingress } = router;
   if (ingress === undefined) return `http://${namesOf(name).router}.${namespace}.svc`;
@@ -69,7 +69,9 @@ function structureMap({ app, structure }: RouterInput, about: About): Manifest {
   });
 }
 
-/** A router may read what is published for it, and where instances are. Nothing else, and write nothing. */
+/**
+ * A router may only read its published configuration, its certificate and the EndpointSlices. It cannot write anything.
+ */
 function rights(app: App, about: About): Manifest[] {
   const names = namesOf(app.name);
   const tables = app.services.filter((s) => s.stateful !== undefined).map((s) => names.owners(s.name));
@@ -173,7 +175,7 @@ function routerPod({ app, images, lacksZones }: RouterInput): PodSpec {
   });
 }
 
-/** One for users; one, without an address of its own, by which routers and instances find the routers. */
+/** Returns the Service for users, and a headless Service through which routers and instances find the routers. */
 function services(app: App, about: About): Manifest[] {
   const names = namesOf(app.name);
   const selector = selectorOf(app.name, 'router');

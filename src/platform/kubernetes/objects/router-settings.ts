@@ -1,4 +1,4 @@
-/** What a router pod is told by its environment. */
+/** The settings of a router pod, which it reads from its environment. */
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { durationIn, textIn, type Environment } from '../../../base/environment.ts';
@@ -7,27 +7,30 @@ import { PORTS } from './names.ts';
 export interface RouterSettings {
   readonly app: string;
   readonly namespace: string;
-  /** The pod's name: the router's name among its peers. */
+  /** The pod's name, which is also its HAProxy peer name. */
   readonly name: string;
-  /** Where the other routers reach this one: the pod's address in the family that Services have, which may not be the pod's first. */
+  /**
+   * The address at which peers reach this router. It is the pod's IP in the family that Services use, which may not be
+   * its first.
+   */
   readonly address: string;
-  /** What users and the state API are listened for at. */
+  /** The address on which the frontend and the state API listen. */
   readonly host: string;
   readonly tokenFile: string;
-  /** Writable and short: HAProxy's files and its socket. */
+  /** The folder for HAProxy's files and socket. It must be writable and have a short path. */
   readonly folder: string;
-  /** How long it goes on serving after SIGTERM, since nodes learn late that it leaves; ms. */
+  /** How long the router keeps serving after SIGTERM, in ms. Nodes learn of a terminating pod with a delay. */
   readonly grace: number;
-  /** Where programs are looked for, as in PATH. */
+  /** The search path for programs, in the format of PATH. */
   readonly searchPath: string;
 }
 
 const DEFAULT_FOLDER = '/var/run/holdfast';
 
-/** @throws UserError that names the variable which is missing or wrong */
+/** @throws UserError that names the missing or invalid variable */
 export function routerSettings(env: Environment): RouterSettings {
   const first = textIn(env, 'POD_IP');
-  // With addresses of both families users may come by either.
+  // A dual-stack pod may receive requests in either family.
   const all = (env['POD_IPS'] ?? first).split(',');
   return {
     app: textIn(env, 'HOLDFAST_APP'),
@@ -42,12 +45,12 @@ export function routerSettings(env: Environment): RouterSettings {
   };
 }
 
-/** HAProxy's runtime socket. */
+/** Returns the path of HAProxy's runtime socket. */
 export function runtimeSocket({ folder }: RouterSettings): string {
   return join(folder, 'router.sock');
 }
 
-/** The router as a peer of the others. */
+/** Returns this router's entry in the list of peers. */
 export function selfOf({ name, address }: RouterSettings): { name: string; host: string; port: number } {
   return { name, host: address, port: PORTS.pins };
 }

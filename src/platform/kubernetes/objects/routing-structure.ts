@@ -1,4 +1,6 @@
-/** What the routers are told of an application: routes and services, not instances. Pure. */
+/**
+ * Builds the structure that is published to the routers. It has the routes and services, but not the instances. Pure.
+ */
 import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
@@ -20,8 +22,8 @@ export function routingStructure(app: App, namespace: string): PublishedStructur
     routes: routes.map(({ path, service }) => ({ path, service })),
     backends: backendsOf(app),
   };
-  // Another readiness path is taken up at the next reload: it is not worth one, since until then an answer
-  // of 404 says as much.
+  // A new readiness path does not justify a reload, because a 404 from the old path shows just as well that an instance
+  // is up. It takes effect at the next reload.
   const structure = services.map(({ name, health, stateful }) => [
     name,
     stateful?.key,
@@ -41,7 +43,7 @@ export function routingStructure(app: App, namespace: string): PublishedStructur
 
 const HTTPS_PORT = 443;
 
-/** Calls inside the cluster stay with HTTP: no certificate has the names by which they are made. */
+/** Requests inside the cluster are not redirected to HTTPS, because no certificate covers the Service's names. */
 function publishedTls({ name, router }: App, namespace: string): PublishedStructure['tls'] {
   const { tls, service } = router;
   if (tls === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * The Secrets of an application. What is there already stays; what is missing is made anew with the
- * randomness that is given. Nothing is written here. Pure.
+ * Renders an application's Secrets. Existing values are kept, and missing ones are generated from the given source of
+ * randomness. Pure.
  */
 import { UserError } from '../../../base/errors.ts';
 import { SecretIsMissing } from '../../platform.ts';
@@ -33,24 +33,24 @@ export interface SecretsInput {
   readonly app: App;
   readonly namespace: string;
   readonly owner: OwnerReference;
-  /** Passwords and generated values go when the App goes; otherwise they are kept like the data. */
+  /** Whether passwords and generated values are deleted with the App. Otherwise they are retained like the data. */
   readonly deleteData: boolean;
-  /** The Secret of a name in the application's namespace. */
+  /** Looks up a Secret in the application's namespace. */
   readonly secret: (name: string) => Secret | undefined;
-  /** So many random bytes, as text that needs no quoting anywhere. */
+  /** Returns this many random bytes, as text that never needs quoting. */
   readonly random: (bytes: number) => string;
-  /** Makes what the servers of a database know each other by. */
+  /** Generates the certificate with which database servers authenticate each other. */
   readonly certificate: () => string;
-  /** Pods of servers that know each other, as there are now: they need their accounts until they have ended. */
+  /** The names of the existing member pods, which need their accounts until they have terminated. */
   readonly members: readonly string[];
 }
 
-/** Values by key, in the clear. */
+/** Plain-text values by key. */
 type Values = Readonly<Record<string, string>>;
 
 const TOKEN_BYTES = 32;
 
-/** @throws UserError when a Secret of the user's is missing or lacks a key */
+/** @throws UserError when one of the user's Secrets is missing or lacks a key */
 export function secretObjects(input: SecretsInput): WantedObject[] {
   const { app } = input;
   const names = namesOf(app.name);
@@ -74,7 +74,7 @@ export function secretObjects(input: SecretsInput): WantedObject[] {
   ];
 }
 
-/** Whoever signs goes on to be the same as long as the data is there. */
+/** The signing key must stay the same for as long as the data exists. */
 function ledgerSecret(input: SecretsInput): WantedObject[] {
   const { app, deleteData } = input;
   if (app.ledger === undefined) return [];
@@ -84,7 +84,10 @@ function ledgerSecret(input: SecretsInput): WantedObject[] {
   return [secretOf(input, ledger, { token: token ?? '', key: key ?? '', [LEDGER_URL_KEY]: url }, deleteData)];
 }
 
-/** Apart from the accounts, which may be in a Secret of the user's. It stays until the last one of several servers has ended. */
+/**
+ * The certificate has its own Secret, because the accounts may be in the user's. It is kept until the last member has
+ * terminated.
+ */
 function groupCertificate(input: SecretsInput): WantedObject[] {
   const { app, secret, certificate, deleteData, members } = input;
   if (!hasSeveralServers(app.database) && members.length === 0) return [];
@@ -94,7 +97,7 @@ function groupCertificate(input: SecretsInput): WantedObject[] {
   return [secretOf(input, name, { [GROUP_CERTIFICATE]: value }, deleteData)];
 }
 
-/** Each service knows its own token only. */
+/** Each service only gets its own token. */
 function sessionTokens(input: SecretsInput): WantedObject[] {
   const { sessions } = namesOf(input.app.name);
   const services = input.app.services.filter(({ stateful }) => stateful?.handoff === true);
@@ -102,7 +105,7 @@ function sessionTokens(input: SecretsInput): WantedObject[] {
   return tokens.length === 0 ? [] : [secretOf(input, sessions, Object.fromEntries(tokens), true)];
 }
 
-/** The passwords of the accounts that the application needs, by account. */
+/** Returns the password of every account that the application needs. */
 function databasePasswords(input: SecretsInput): Values {
   const { app, secret } = input;
   if (app.database === undefined || app.database.topology === 'external') return {};
@@ -127,10 +130,10 @@ function databasePasswords(input: SecretsInput): Values {
   return Object.fromEntries(accounts.map((account) => [account, decode(found?.data?.[account] ?? '')]));
 }
 
-/** By which the members of a database with several servers know each other. */
+/** Returns the accounts that the members of a database with several servers use among themselves. */
 function memberAccounts({ app, members }: SecretsInput): string[] {
   const wanted = hasSeveralServers(app.database) ? databaseServers(app).map(({ pod }) => pod) : [];
-  // A Secret of the user's has what the file wants.
+  // The user's own Secret only needs the accounts of the desired members.
   const present = accountsSecret(app) === namesOf(app.name).database ? members : [];
   const pods = [...new Set([...wanted, ...present])];
   return pods.length === 0 ? [] : [heartbeatUser, ...pods.map(replicaUser)];
@@ -140,7 +143,7 @@ function runsDatabase({ database }: App): boolean {
   return database !== undefined && database.topology !== 'external';
 }
 
-/** DATABASE_URL of every service and of the migrator, and DATABASE_READ_URL where there are replicas. */
+/** Returns the DATABASE_URL of every service and of the migrator, and their DATABASE_READ_URL if there are replicas. */
 function databaseUrls(app: App, passwords: Values): Values {
   const { database } = app;
   if (database === undefined) return {};
@@ -166,7 +169,7 @@ function databaseUrls(app: App, passwords: Values): Values {
   return { ...urls((key) => key, PORTS.database), ...forReads };
 }
 
-/** Those that stand in the file; it may name a Secret instead. */
+/** Returns the replica URLs that are written in the file. URLs in the user's own Secret are not copied. */
 function replicaUrls({ database }: App): Values {
   const replicas = database?.topology === 'external' ? database.replicas : undefined;
   if (replicas === undefined || replicas.kind === 'secret') return {};

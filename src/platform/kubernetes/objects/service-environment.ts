@@ -1,4 +1,4 @@
-/** The environment of a service's containers: values as they are, secrets by reference. Pure. */
+/** The environment of a service's containers. Plain values are inlined, and secrets are referenced. Pure. */
 import type { EnvVar } from 'kubernetes-types/core/v1.js';
 import { getsDatabaseParts } from '../../../app/database-variables.ts';
 import { UserError } from '../../../base/errors.ts';
@@ -8,28 +8,31 @@ import { migratorUser, serviceUser } from '../../../database/accounts.ts';
 import { sessionVariables } from '../../../protocol/session-variables.ts';
 import { namesOf, PORTS } from './names.ts';
 
-/** Keys of what the migrator works with, beside the URLs of the services, whose names have no dot. */
+/**
+ * The migrator's keys in the Secret of URLs. They cannot clash with a service's key: `migrator` is reserved, and
+ * service names have no dot.
+ */
 export const MIGRATOR_KEY = 'migrator';
 export const REPLICAS_KEY = 'migrator.replicas';
 
-/** Key of an account's DATABASE_READ_URL. */
+/** Returns the key of an account's DATABASE_READ_URL. */
 export function readKey(account: string): string {
   return `${account}.read`;
 }
 
-/** Key of LEDGER_URL in the ledger's Secret. */
+/** The key of LEDGER_URL in the ledger's Secret. */
 export const LEDGER_URL_KEY = 'url';
 
-/** A value that Holdfast makes once and keeps. */
+/** A value that Holdfast generates once and keeps. */
 export interface GeneratedValue {
-  /** Key in the Secret of generated values. */
+  /** Its key in the Secret of generated values. */
   readonly key: string;
   readonly bytes: number;
 }
 
 /**
- * Every address of a pod. On a cluster of IPv6 `::`, which also takes IPv4 where there is some; not everywhere, since
- * nodes may have IPv6 turned off, and servers that expect HOST:PORT.
+ * Returns the wildcard address. `::` also accepts IPv4, but it is only used on IPv6 clusters, because other nodes may
+ * have IPv6 disabled and some servers cannot parse it in HOST:PORT.
  */
 export function everyAddress(ipv6: boolean | undefined): string {
   return ipv6 === true ? '::' : '0.0.0.0';
@@ -40,7 +43,10 @@ const ADDRESS: readonly EnvVar[] = [
   { name: 'HOST', value: everyAddress(false) },
 ];
 
-/** What the file says and what Holdfast gives. @throws UserError for a source that only a machine has */
+/**
+ * Returns the variables from the file and those that Holdfast provides.
+ * @throws UserError for a source that only works on a machine
+ */
 export function serviceEnvironment(app: App, service: Service): EnvVar[] {
   const own = Object.entries(service.env).map(([name, source]) =>
     variable(name, source, { app, service: service.name, name }),
@@ -61,16 +67,19 @@ export function serviceEnvironment(app: App, service: Service): EnvVar[] {
   return [...own.filter(({ name }) => given.every((one) => one.name !== name)), ...given];
 }
 
-/** Where services reach each other, HTTP also where users have HTTPS: no certificate has this name. */
+/** The URL at which services reach each other. It is always HTTP, because no certificate covers this name. */
 export function routerUrl({ name }: App): EnvVar {
   return { name: 'ROUTER_URL', value: `http://${namesOf(name).router}` };
 }
 
-/** Where the containers of a service that hands sessions over find its token. */
+/** The location of the handoff token in a service's containers. */
 export const SESSION_TOKEN_FOLDER = '/var/run/holdfast-sessions';
 export const SESSION_TOKEN_FILE = `${SESSION_TOKEN_FOLDER}/token`;
 
-/** How an instance takes part in the hand-over. Its users leave before it is told to end, so it has no more time than others. */
+/**
+ * Returns the handoff settings. An instance is drained before it gets SIGTERM, so its time after the signal is just
+ * `stop`.
+ */
 function handOverVariables({ stateful, stop }: Service): EnvVar[] {
   if (stateful?.handoff !== true) return [];
   const variables = {
@@ -80,7 +89,7 @@ function handOverVariables({ stateful, stop }: Service): EnvVar[] {
   return Object.entries(variables).map(([name, value]) => ({ name, value }));
 }
 
-/** `DATABASE_URL` with the account of a service, or of the migrator. */
+/** Returns `DATABASE_URL` for a service's account or the migrator's. */
 export function databaseUrl(app: App, account: string): EnvVar {
   return secretVariable('DATABASE_URL', urlSource(app, account));
 }
@@ -91,8 +100,8 @@ function readUrl({ name: app }: App, { name, changesSchema }: Service): EnvVar {
 }
 
 /**
- * What `DATABASE_URL` consists of, for programs that want it apart, less what the file gives another value. The URL of a
- * server elsewhere is in a Secret as a whole.
+ * Returns the parts of `DATABASE_URL` as separate variables, except those that the file sets. An external database gets
+ * none, because its URL is a single Secret value.
  */
 export function databaseParts({ name: app, database }: App, service: Service): EnvVar[] {
   if (database === undefined || database.topology === 'external' || !getsDatabaseParts(service)) return [];
@@ -109,7 +118,10 @@ export function databaseParts({ name: app, database }: App, service: Service): E
   return parts.filter((part) => !(part.name in env));
 }
 
-/** What a migrator gets: the account that may change the schema, and the replicas that it must not leave behind. */
+/**
+ * Returns the migrator's variables: the account that may change the schema, and the replicas whose lag a backfill must
+ * watch.
+ */
 export function migratorEnvironment(app: App): EnvVar[] {
   const { name, database } = app;
   const url = databaseUrl(app, MIGRATOR_KEY);
@@ -124,13 +136,13 @@ export interface SecretKey {
   readonly key: string;
 }
 
-/** Where the URL of an account is kept. */
+/** Returns the Secret and key that hold an account's URL. */
 export function urlSource({ name, database }: App, account: string): SecretKey {
   if (database?.topology === 'external' && database.url.kind === 'secret') return database.url;
   return { secret: namesOf(name).urls, key: account };
 }
 
-/** All values of an application that are made once. */
+/** Lists all generated values of an application. */
 export function generatedValues(app: App): GeneratedValue[] {
   return app.services.flatMap((service) =>
     Object.entries(service.env).flatMap(([name, source]) =>
@@ -139,7 +151,7 @@ export function generatedValues(app: App): GeneratedValue[] {
   );
 }
 
-/** The Secrets of the user that a service's environment is taken from. */
+/** Lists the Secret keys that a service's environment refers to. */
 export function secretsOf(app: App, service: Service): SecretKey[] {
   return serviceEnvironment(app, service).flatMap(({ valueFrom }) => {
     const { name, key } = valueFrom?.secretKeyRef ?? {};
@@ -150,11 +162,11 @@ export function secretsOf(app: App, service: Service): SecretKey[] {
 interface Place {
   readonly app: App;
   readonly service: string;
-  /** The variable. */
+  /** The variable's name. */
   readonly name: string;
 }
 
-/** Kubernetes makes one `$` of each `$$`, and a variable's value of `$(NAME)`. */
+/** Kubernetes expands `$(NAME)` and turns `$$` into `$`, so every `$` is doubled. */
 function escaped(value: string): string {
   return value.replaceAll('$', '$$$$');
 }

@@ -25,33 +25,32 @@ export interface ServiceInput {
   readonly app: App;
   readonly service: Service;
   readonly count: number;
-  /** Digest of the secrets of its environment, and how often it was restarted by hand. */
+  /** A digest of its secret values, its manual restart count and the pull secrets. */
   readonly revision: string;
-  /** What is added to pods that are made anew. */
+  /** The inputs for the containers that Holdfast adds to a newly rendered pod. */
   readonly added: AddedParts;
-  /** The pod as it was made for this template; kept until the service itself changes. */
+  /** The deployed pod template for this revision hash, which is reused until the service itself changes. */
   readonly kept?: PodTemplateSpec;
-  /** It has a Deployment. */
+  /** Whether the Deployment exists. */
   readonly exists: boolean;
   readonly namespace: string;
   readonly owner: About['owner'];
-  /** Pods have IPv6 addresses, perhaps others too. */
+  /** Whether pods have IPv6 addresses, possibly in addition to IPv4. */
   readonly ipv6?: boolean;
-  /** Some node has no zone label. */
+  /** Whether some node has no zone label. */
   readonly lacksZones?: boolean;
-  /** No instance is taken away for a lower load meanwhile. */
+  /** Whether a release is in progress, during which the autoscaler must not scale down. */
   readonly isBeingReleased?: boolean;
 }
 
-/** How long a release may stand still beyond `health.start` before it is rolled back; ms. */
+/** How long a release may stall beyond `health.start` before it is rolled back, in ms. */
 export const RELEASE_MARGIN = 30_000;
-/** Until then every router has heard that a pod ends; s. */
+/** The time for every router to learn that a pod is terminating, in seconds. */
 const ROUTERS_HEAR = 5;
-/** In s. */
 const GRACE_MARGIN = seconds(END_MARGIN);
-/** How long an instance that has started may take to say how it is; s. */
+/** The default probe timeout once an instance has started, in seconds. */
 const PATIENCE = 5;
-/** Nobody asks a worker how it is: one that runs for so long has started; s. */
+/** A worker has no probes, so it counts as available after running for this many seconds. */
 const WORKER_STAYS = 1;
 const USUAL_RESOURCES = { cpu: 50, memory: 64 * 1024 ** 2 };
 
@@ -77,13 +76,13 @@ export function serviceObjects(input: ServiceInput): WantedObject[] {
   return objects.map((object) => ({ phase: 'services', part: service.name, manifest: object }));
 }
 
-/** Where the routers find the instances. */
+/** Returns the headless Service through which the routers find the instances. */
 function addresses(name: string, about: About, selector: Record<string, string>): Manifest {
   const ports = [{ name: 'http', port: PORTS.service, protocol: 'TCP', targetPort: 'http' }];
   return manifest('v1 Service', name, about, { spec: { clusterIP: 'None', selector, ports } });
 }
 
-/** Whether a HorizontalPodAutoscaler decides on the number of instances. */
+/** Returns whether a HorizontalPodAutoscaler controls the number of instances. */
 export function isScaledByLoad({ instances, stateful }: Service): boolean {
   return stateful === undefined && (instances.cpu !== undefined || instances.memory !== undefined);
 }
@@ -106,7 +105,7 @@ function deployment(input: ServiceInput): Manifest {
   };
   return manifest('apps/v1 Deployment', namesOf(app.name).service(service.name), about, {
     spec: {
-      // An autoscaler's number is its own, once there is something to scale.
+      // Once the Deployment exists, the autoscaler owns its replica count.
       ...(exists && isScaledByLoad(service) ? {} : { replicas: count }),
       revisionHistoryLimit: 3,
       ...(service.isWorker ? { minReadySeconds: WORKER_STAYS } : {}),
@@ -150,7 +149,7 @@ function gracePeriodSeconds(service: Service): number {
   return leave + seconds(stop) + GRACE_MARGIN;
 }
 
-/** Where it listens is no part of the template: a service gets it with its next change. */
+/** The listen address is not part of the revision hash, so a service gets a new one with its next change. */
 function environment({ app, service, ipv6 }: ServiceInput): EnvVar[] {
   const host = { name: 'HOST', value: everyAddress(ipv6) };
   const own = serviceEnvironment(app, service).map((variable) =>
@@ -170,7 +169,7 @@ function ownContainer(input: ServiceInput): Container {
     ...(handsOver ? { volumeMounts: [SESSION_TOKEN_MOUNT] } : {}),
     resources: resources(service.resources, USUAL_RESOURCES),
     ...(service.isWorker ? {} : { ...probes(service), lifecycle: { preStop: leaving(service) } }),
-    // So that a status can say why it ends.
+    // This lets the status show why the container exited.
     terminationMessagePolicy: 'FallbackToLogsOnError',
     securityContext: CONTAINER_SECURITY,
   };
@@ -184,10 +183,9 @@ function listeningPorts(handsOver: boolean): ContainerPort[] {
 }
 
 /**
- * As on a machine: two failed answers make an instance unready, three failures of its liveness hung. Until it is
- * started, no answer within 2 s is a failed one; later it takes 5 s: on a busy node all are slow, and ending a slow
- * one would cost its users what they have there. One that hangs or never starts has nobody to wait for: it is not
- * given the time that its users would get.
+ * As on a machine, two failed probes make an instance unready, and three failed liveness probes mean that it hangs. The
+ * timeout is 2 s during startup and 5 s afterwards: on a busy node all instances are slow, and killing a slow one would
+ * lose its sessions. An instance that hangs or never starts has no users to drain, so it gets a short grace period.
  */
 function probes({
   health,
@@ -210,7 +208,7 @@ function probes({
   };
 }
 
-/** The kubelet waits for this before it tells the instance to end. */
+/** Returns the preStop hook, which the kubelet waits for before it sends SIGTERM. */
 function leaving({ stateful }: Service): LifecycleHandler {
   return stateful === undefined
     ? { sleep: { seconds: ROUTERS_HEAR } }

@@ -13,12 +13,15 @@ import { databaseUrl, MIGRATOR_KEY } from './service-environment.ts';
 export interface TableCheck {
   readonly app: App;
   readonly topology: SeveralServers;
-  /** Those of the desired servers. */
+  /** The image and pull policy of the desired servers. */
   readonly image: string;
   readonly imagePullPolicy: string | undefined;
 }
 
-/** Kubernetes removes a finished Job after this time and the controller creates it again, so a fix is noticed by itself. */
+/**
+ * Kubernetes deletes a finished Job after this time and the controller creates it again, so a fixed table is noticed
+ * automatically.
+ */
 const REPEAT_AFTER_SECONDS = 60;
 const RESOURCES = ownResources(50, 64 * 1024 ** 2, 256 * 1024 ** 2);
 

@@ -1,7 +1,7 @@
 /**
- * What the volume claim of a database may still be given of what the file asks for. Kubernetes lets a claim
- * have a class as long as it has none, and grow where its class allows that; all else of it is for good, and
- * is told instead of being tried. Pure.
+ * Decides which requested changes can be made to a database's volume claim. Kubernetes allows setting a storage class
+ * on a claim that has none, and growing a claim whose class supports expansion. Everything else is immutable, so it is
+ * reported instead of attempted. Pure.
  */
 import type { Database } from '../../../app/model.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
@@ -10,16 +10,16 @@ import { quantity } from '../../../kube/quantity.ts';
 import type { PersistentVolumeClaim } from './kinds.ts';
 
 export interface ClaimChange {
-  /** Path of what differs. */
+  /** The path of the field that differs. */
   readonly difference: string;
-  /** JSON merge patch. */
+  /** A JSON merge patch. */
   readonly patch: object;
 }
 
 type ClaimSpec = NonNullable<PersistentVolumeClaim['spec']>;
 type StorageClass = KubeObject & { readonly allowVolumeExpansion?: boolean };
 
-/** Undefined when there is nothing that could be given. */
+/** Returns undefined when no change is both needed and possible. */
 export function claimChange(
   database: Database | undefined,
   claim: PersistentVolumeClaim | undefined,
@@ -33,7 +33,7 @@ export function claimChange(
   return mayGrow ? growth(database.storage, claim.spec) : undefined;
 }
 
-/** What can't be had of what the file asks for, and what to do; undefined when nothing is in the way. */
+/** Describes a requested change that is impossible, and what to do. Returns undefined if there is none. */
 export function claimProblem(
   database: Database | undefined,
   claim: PersistentVolumeClaim | undefined,

@@ -1,13 +1,13 @@
 /**
- * Where an object differs from what it should be. Only what is wanted is compared: the API server adds
- * defaults, and others may own keys of their own. Pure.
+ * Finds where a live object differs from the desired one. Only desired fields are compared, because the API server adds
+ * defaults and other managers may own other fields. Pure.
  */
 import type { FieldTree } from '../../../kube/managed-fields.ts';
 import { quantity } from '../../../kube/quantity.ts';
 
 /**
- * Path of the first difference, such as `spec.replicas`; undefined when everything wanted is there.
- * @param settled fields that are as they should be, whatever stands there
+ * Returns the path of the first difference, such as `spec.replicas`, or undefined if there is none.
+ * @param settled fields that count as equal whatever their value
  */
 export function differenceOf(wanted: unknown, live: unknown, settled?: FieldTree): string | undefined {
   return difference(wanted, live, { path: [], settled });
@@ -43,7 +43,7 @@ function differenceOfMaps(
   );
 }
 
-/** Lists of named things are maps by name, as the API server sees them; others are compared in order. */
+/** A list of named items is compared as a map by name, as the API server does. Other lists are compared in order. */
 function differenceOfLists(wanted: readonly unknown[], live: unknown, place: Place): string | undefined {
   const { path, settled } = place;
   const keys = Object.keys(settled ?? {}).filter((step) => step.startsWith('k:'));
@@ -63,7 +63,7 @@ function differenceOfLists(wanted: readonly unknown[], live: unknown, place: Pla
   );
 }
 
-/** As the API server tells the items of this list apart; those of others are theirs. */
+/** Matches items by the list's merge keys, as the API server does. Items that belong to other managers are ignored. */
 function differenceByKeys(
   wanted: readonly unknown[],
   live: readonly unknown[],
@@ -78,7 +78,10 @@ function differenceByKeys(
   });
 }
 
-/** What an item does not say is a default. @param step such as `k:{"containerPort":80,"protocol":"TCP"}` */
+/**
+ * A key field that the item omits is assumed to be defaulted.
+ * @param step such as `k:{"containerPort":80,"protocol":"TCP"}`
+ */
 function hasKey(item: unknown, step: string): boolean {
   const key = JSON.parse(step.slice(2)) as Readonly<Record<string, unknown>>;
   return isMap(item) && Object.entries(key).every(([name, value]) => (item[name] ?? value) === value);
@@ -94,11 +97,11 @@ function first<T>(items: readonly T[], find: (item: T) => string | undefined): s
 
 function isSameValue(wanted: unknown, live: unknown): boolean {
   if (wanted === live) return true;
-  // An empty value and an absent one are the same to the API server.
+  // The API server does not distinguish an empty string from an absent value.
   return wanted === '' && live === undefined;
 }
 
-/** The same amount may be written in several ways: `0.5` and `500m`, `1Gi` and `1024Mi`. */
+/** A quantity can be written in several ways, such as `0.5` and `500m`, or `1Gi` and `1024Mi`. */
 function isSameAmount(wanted: unknown, live: unknown, path: readonly string[]): boolean {
   return path.includes('resources') && quantity(wanted) !== undefined && quantity(wanted) === quantity(live);
 }

@@ -1,4 +1,4 @@
-/** What is read of the objects that the API server keeps. */
+/** The fields that Holdfast reads from Kubernetes objects, and helpers to read them. */
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { ZONE_LABEL } from '../objects/names.ts';
 
@@ -11,7 +11,7 @@ export interface Condition {
 }
 
 export interface AppObject extends KubeObject {
-  /** `holdfast.yaml` as data. */
+  /** The content of `holdfast.yaml`. */
   readonly spec: unknown;
   readonly status?: Readonly<Record<string, unknown>>;
 }
@@ -141,22 +141,22 @@ export function conditionOf(
   return object.status?.conditions?.find((condition) => condition.type === type);
 }
 
-/** Whether a condition is there and holds. */
+/** Returns whether a condition exists and is `True`. */
 export function holds(object: Parameters<typeof conditionOf>[0], type: string): boolean {
   return conditionOf(object, type)?.status === 'True';
 }
 
-/** The node of a pod does not answer: what runs there may still run. */
+/** Returns whether a pod's node is unreachable. Such a pod may still be running. */
 export function isOnSilentNode(pod: Pod, silent: ReadonlySet<string>): boolean {
   return pod.spec.nodeName !== undefined && silent.has(pod.spec.nodeName);
 }
 
-/** Milliseconds since the epoch; undefined stays so. */
+/** Parses a timestamp into ms since the epoch. */
 export function time(text: string | undefined): number | undefined {
   return text === undefined ? undefined : Date.parse(text);
 }
 
-/** The zones of nodes that have one, by the nodes' names. */
+/** Returns the zone of each node that has one, by node name. */
 export function zonesOf(nodes: readonly Node[]): ReadonlyMap<string, string> {
   const zoneOf = ({ metadata: { name, labels } }: Node): [string, string][] => {
     const zone = labels?.[ZONE_LABEL];
@@ -165,7 +165,7 @@ export function zonesOf(nodes: readonly Node[]): ReadonlyMap<string, string> {
   return new Map(nodes.flatMap(zoneOf));
 }
 
-/** The nodes that do not answer: what runs there may still run. */
+/** Returns the names of the nodes that are not ready. Their pods may still be running. */
 export function silentNodes(nodes: readonly Node[]): ReadonlySet<string> {
   return new Set(
     nodes.filter((node) => conditionOf(node, 'Ready')?.status !== 'True').map((n) => n.metadata.name),

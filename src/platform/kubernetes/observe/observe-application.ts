@@ -1,4 +1,7 @@
-/** Everything that the planner needs to know of an application on a cluster. Reads a view of it, and asks the routers for users. */
+/**
+ * Builds the observation of an application on Kubernetes from a snapshot of the cluster and from requests to its
+ * routers.
+ */
 import { hostAndPort } from '../../../base/host-and-port.ts';
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
@@ -55,23 +58,23 @@ import { expectedRouting, servingRouters } from './routing-lack.ts';
 
 export interface ApplicationInput extends AppRef {
   readonly view: ClusterView;
-  /** Of the App. */
+  /** The App's UID. */
   readonly uid: string;
   readonly wanted: ClusterPrepared;
   readonly inForce: ClusterPrepared;
   readonly scale: Readonly<Record<string, number>>;
   readonly tables: Readonly<Record<string, OwnerTable>>;
-  /** Epochs of owner tables as they were last told; one that was deleted goes on from there. */
+  /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
   readonly lastEpochs: Readonly<Record<string, number>>;
   readonly now: number;
   readonly routers: AskRouters;
   readonly confirmed: ConfirmedRouters;
-  /** What the agent of a single server has said last. */
+  /** The latest report from the agent of a single-server database. */
   readonly agent?: AgentReport | undefined;
   readonly probes?: UnreadyProbes | undefined;
-  /** The App's condition `DatabaseReady`, as it was last reported. */
+  /** The App's last reported `DatabaseReady` condition. */
   readonly databaseReady?: Condition | undefined;
-  /** What is wrong with the certificate of the routers. */
+  /** A description of what is wrong with the routers' certificate. */
   readonly certificateProblem?: string | undefined;
   readonly sessions: AppSessions;
   readonly loadLooks: LoadLooks;
@@ -146,7 +149,7 @@ function seenLedger(
   return observeLedger(inForce.app, view.get('Deployment', ref), pods, view.get('ConfigMap', ref));
 }
 
-/** By service that hands sessions over. */
+/** Returns the token of each service with handoff. */
 function sessionTokens(
   { services }: App,
   secret: Secret | undefined,
@@ -186,7 +189,7 @@ function seenDatabase(
   const { view, namespace, name, wanted } = input;
   const { database } = wanted.app;
   if (database === undefined) return { state: 'none' };
-  // Nobody but the application itself asks a server that is the user's own.
+  // The controller never connects to an external database, so it is assumed to be ready.
   if (database.topology === 'external') return { state: 'ready', ...externalAddress(database) };
   const address = `${namesOf(name).database}:${PORTS.database}`;
   const lease = leaseOf(view, input);
@@ -251,7 +254,7 @@ function migrationsOf(input: ApplicationInput, pods: readonly Pod[]): Migrations
     pods,
     now: input.now,
   });
-  // A command tells nothing of what would wait for older versions to go.
+  // A migration command has no contract phase.
   const isCommand = inForce.migrationSet !== undefined && migrationCommand(inForce.app) !== undefined;
   return isCommand
     ? { ...observed, contract: { set: inForce.migrationSet, state: 'none', files: [] } }

@@ -1,4 +1,4 @@
-/** The pod of a server of the database becomes an observation. Pure. */
+/** Converts the pod of a database server into an observation. Pure. */
 import { defined } from '../../../base/defined.ts';
 import { mismatchProblem } from '../../../database/server/data-record.ts';
 import type { DatabaseMember } from '../../observation.ts';
@@ -18,15 +18,15 @@ export interface DatabaseInput {
   /** The pod's name. */
   readonly id: string;
   readonly role: DatabaseMember['role'];
-  /** Name and port. */
+  /** The host name and port. */
   readonly address: string;
   readonly pod: Pod | undefined;
   readonly claim: PersistentVolumeClaim | undefined;
-  /** Nodes that do not answer. */
+  /** The names of unreachable nodes. */
   readonly silent: ReadonlySet<string>;
-  /** Whether the cluster has a storage class for claims that name none. */
+  /** Whether the cluster has a default storage class. */
   readonly hasDefaultStorage: boolean;
-  /** What the agent of a single server has said last. */
+  /** The latest report from the agent of a single-server database. */
   readonly agent?: AgentReport | undefined;
 }
 
@@ -55,9 +55,10 @@ function terminating({ metadata: { name, deletionTimestamp, finalizers = [] } }:
 }
 
 /**
- * Since when a database that is ready now has been so. Both sources outlive the controller: the pod knows of restarts that no
- * controller saw, and the App's condition knows of times when the pods were ready and none was the primary.
- * @param reported the App's condition `DatabaseReady`
+ * Returns since when a ready database has been ready. Both sources survive a controller restart: the pod records
+ * restarts that no controller saw, and the App's condition records times when the pods were ready but none was the
+ * primary.
+ * @param reported the App's `DatabaseReady` condition
  */
 export function readySince(primary: Pod | undefined, reported: Condition | undefined, now: number): number {
   if (reported?.status === 'False') return now;
@@ -69,7 +70,7 @@ function hasStarted(pod: Pod): boolean {
   return pod.status?.containerStatuses?.[0]?.started === true;
 }
 
-/** Two servers must never write to one volume, so Kubernetes waits until somebody says that the node is off. */
+/** Two servers must never write to one volume, so Kubernetes waits until an operator confirms that the node is off. */
 function lost(pod: Pod, isLeaving: boolean): string {
   const { nodeName: node = '' } = pod.spec;
   if (!isLeaving) return `node ${node} does not answer`;

@@ -1,4 +1,4 @@
-/** Pods become instances. Pure. */
+/** Converts pods into instance observations. Pure. */
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { InstanceObservation, InstanceState } from '../../observation.ts';
@@ -7,24 +7,24 @@ import { conditionOf, holds, isOnSilentNode, time, type ContainerStatus, type Po
 import { isWorkerBetweenRuns, podProblem } from './pod-problem.ts';
 import { readinessProblem } from './readiness-probe.ts';
 
-/** By it a ReplicaSet chooses which of its pods go first (KEP-2255). */
+/** The annotation by which a ReplicaSet chooses the pods to remove first (KEP-2255). */
 export const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 
-/** Of a worker. */
+/** The port that is reported for a worker. */
 const NO_PORT = 0;
 
 export interface InstancesInput {
   readonly app: App;
   readonly pods: readonly Pod[];
-  /** Nodes that do not answer. */
+  /** The names of unreachable nodes. */
   readonly silent: ReadonlySet<string>;
-  /** Users of an instance as far as the routers were asked, by pod. */
+  /** The user counts that were fetched from the routers, by pod name. */
   readonly users: Readonly<Record<string, number>>;
-  /** What the readiness paths of unready pods have answered the controller, by pod. */
+  /** The results of the controller's own probes of unready pods, by pod name. */
   readonly probed?: ReadonlyMap<string, string> | undefined;
 }
 
-/** In the order of their names' age: the oldest first. */
+/** Returns the instances, oldest first. */
 export function observeInstances(input: InstancesInput): InstanceObservation[] {
   const { app, pods } = input;
   const workers = new Set(app.services.filter(({ isWorker }) => isWorker).map(({ name }) => name));
@@ -81,7 +81,7 @@ function problemOf(
   return { failed, ...waits, ...defined({ problem: text }) };
 }
 
-/** It is not on a node yet, or the images of what comes next are not. */
+/** Returns whether the pod is unscheduled, or its next containers are still waiting for their first start. */
 function awaitsNodeOrImage(pod: Pod, main: ContainerStatus | undefined): boolean {
   if (!holds(pod, 'PodScheduled')) return true;
   const next = holds(pod, 'Initialized') ? [main] : (pod.status?.initContainerStatuses ?? []);
@@ -93,7 +93,7 @@ function mainContainer({ metadata, status }: Pod): ContainerStatus | undefined {
   return status?.containerStatuses?.find((container) => container.name === service);
 }
 
-/** A container that was started again has lost its memory: it is another incarnation of the same pod. */
+/** A restarted container has lost its memory, so the restart count is part of the run id. */
 function identityOf(
   { metadata }: Pod,
   main: ContainerStatus | undefined,
@@ -107,7 +107,7 @@ function identityOf(
   };
 }
 
-/** The kubelet waits longer each time only while the container fails again and again. */
+/** The kubelet only backs off while a container keeps crashing. */
 function deathsInARow(main: ContainerStatus | undefined): number {
   return main?.state?.waiting?.reason === 'CrashLoopBackOff' ? main.restartCount : 0;
 }
@@ -116,13 +116,15 @@ function leaveBy(pod: Pod, state: InstanceState): number | undefined {
   return state === 'leaving' ? time(pod.metadata.deletionTimestamp) : undefined;
 }
 
-/** Its init containers have ended. */
+/** Returns when the init containers finished. */
 function initializedAt(pod: Pod): number | undefined {
   const condition = conditionOf(pod, 'Initialized');
   return condition?.status === 'True' ? time(condition.lastTransitionTime) : undefined;
 }
 
-/** Of the container that holds the pod up: an init container that has not succeeded, or else the service's own. */
+/**
+ * Looks at the container that is blocking the pod: an init container that has not succeeded, or else the service's own.
+ */
 function attemptedAt(pod: Pod, main: ContainerStatus | undefined): number | undefined {
   const { state, lastState } = pod.status?.initContainerStatuses?.find(({ ready }) => !ready) ?? main ?? {};
   return time((state?.terminated ?? lastState?.terminated)?.startedAt);
@@ -134,8 +136,8 @@ function rankOf({ metadata }: Pod): number | undefined {
 }
 
 /**
- * A pod that is being deleted on a node that does not answer will not come back: Kubernetes has given it
- * up, and what it held in memory is out of reach for good.
+ * A terminating pod on an unreachable node counts as dead. Kubernetes has given up on it, so its in-memory state is
+ * lost for good.
  */
 function stateOf(pod: Pod, main: ContainerStatus | undefined, silent: ReadonlySet<string>): InstanceState {
   if (pod.metadata.deletionTimestamp !== undefined)

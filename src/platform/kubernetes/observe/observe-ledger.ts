@@ -1,4 +1,4 @@
-/** The processes of the ledger become an observation. Pure. */
+/** Converts the ledger's pods into an observation. Pure. */
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import type { LedgerObservation } from '../../observation.ts';
@@ -6,7 +6,7 @@ import { ANNOTATIONS, namesOf } from '../objects/names.ts';
 import type { ConfigMap, Deployment, Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
-/** @param pods of the application, of any part */
+/** @param pods all pods of the application */
 export function observeLedger(
   { name, ledger }: App,
   deployment: Deployment | undefined,
@@ -15,7 +15,7 @@ export function observeLedger(
 ): LedgerObservation | undefined {
   if (ledger === undefined) return undefined;
   const address = `${namesOf(name).ledger}:80`;
-  // The standby stays ready while the leader has halted, so the Deployment does not show it.
+  // The standby stays ready when the leader halts, so the Deployment does not show a halt.
   const halt = checkpoints?.metadata.annotations?.[ANNOTATIONS.ledgerHalt];
   if (halt !== undefined) return { state: 'failed', address, problem: halt };
   if ((deployment?.status?.availableReplicas ?? 0) > 0) return { state: 'ready', address };

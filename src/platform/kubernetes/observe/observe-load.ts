@@ -1,4 +1,7 @@
-/** How much the instances have to do whose number Holdfast itself has follow that: an autoscaler knows neither users nor requests. */
+/**
+ * Samples the load of services that scale by sessions or requests. Holdfast scales these itself, because a
+ * HorizontalPodAutoscaler has neither metric.
+ */
 import { defined } from '../../../base/defined.ts';
 import type { App, Service } from '../../../app/model.ts';
 import { followsPins, followsUsers, type InstanceLoad, type LoadSample } from '../../../scaling/load.ts';
@@ -10,13 +13,13 @@ import type { Pod } from './kinds.ts';
 export interface LoadInput {
   readonly app: App;
   readonly instances: readonly InstanceObservation[];
-  /** Routers that serve. */
+  /** The routers that receive traffic. */
   readonly routers: readonly Pod[];
   readonly states: RouterStates;
   readonly looks: LoadLooks;
 }
 
-/** The newest look; undefined when no number of instances follows users or requests. */
+/** Returns the latest sample, or undefined if no service scales by sessions or requests. */
 export async function observeLoad(input: LoadInput): Promise<LoadSample | undefined> {
   const followers = input.app.services.filter(followsUsers);
   if (followers.length === 0) return undefined;
@@ -28,7 +31,7 @@ export async function observeLoad(input: LoadInput): Promise<LoadSample | undefi
   });
 }
 
-/** By instance, at all routers together; undefined unless all of them tell. */
+/** Returns each instance's request count summed over all routers, or undefined unless every router responds. */
 async function servedRequests({ routers, states }: LoadInput): Promise<Map<string, number> | undefined> {
   const told = await Promise.all(routers.map((router) => states.state(router)));
   if (told.length === 0 || told.includes(undefined)) return undefined;

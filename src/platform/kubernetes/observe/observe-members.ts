@@ -1,4 +1,4 @@
-/** Which server of a database with several does what, and which one has to be started anew. Pure. */
+/** Observes the roles in a database with several servers, and picks the next server to restart. Pure. */
 import { defined } from '../../../base/defined.ts';
 import type { App } from '../../../app/model.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
@@ -12,25 +12,31 @@ import { leaseIn } from '../database/config-map-lease.ts';
 import { databaseServers, namesOf } from '../objects/names.ts';
 import { holds, type ConfigMap, type Pod, type StatefulSet } from './kinds.ts';
 
-/** Also that of servers which were here before; undefined when there were never several. */
+/**
+ * Returns the lease, which may be left over from earlier servers. It is undefined if there have never been several
+ * servers.
+ */
 export function leaseOf(view: ClusterView, { namespace, name }: AppRef): Lease | undefined {
   const map = view.get<ConfigMap>('ConfigMap', { namespace, name: namesOf(name).database });
   try {
     return map && leaseIn(map);
   } catch {
-    // Damaged by hand: the members say so themselves.
+    // The members report a corrupt lease themselves.
     return undefined;
   }
 }
 
-/** What would happen if the primary failed now; undefined unless several servers are wanted and have begun. */
+/**
+ * Returns what would happen if the primary failed now. It is undefined unless several servers are desired and their
+ * lease exists.
+ */
 export function outlookOf(app: App, view: ClusterView, ref: AppRef): Outlook | undefined {
   const lease = leaseOf(view, ref);
   if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
   return outlook(app.database.topology, lease);
 }
 
-/** Whether the servers may become what the file wants. */
+/** Returns whether the servers may change to the desired topology and count. */
 export function verdictOf(app: App, view: ClusterView, ref: AppRef): LeaseVerdict {
   const set = setOf(view, ref);
   return leaseVerdict({
@@ -42,7 +48,7 @@ export function verdictOf(app: App, view: ClusterView, ref: AppRef): LeaseVerdic
   });
 }
 
-/** Pods of servers that know each other, those that are ending among them. */
+/** Returns the pod names of the members of a database with several servers, including terminating ones. */
 export function presentMembers(view: ClusterView, ref: AppRef): string[] {
   const set = setOf(view, ref);
   if (set === undefined || !areMembers(set)) return [];
@@ -52,7 +58,7 @@ export function presentMembers(view: ClusterView, ref: AppRef): string[] {
     .map(({ metadata }) => metadata.name);
 }
 
-/** The name of the database that the servers have now. */
+/** Returns the database name that the servers currently use. */
 export function databaseNameIn(view: ClusterView, ref: AppRef): string | undefined {
   return variableIn(setOf(view, ref)?.spec.template?.spec, 'HOLDFAST_DATABASE_NAME');
 }
@@ -69,7 +75,7 @@ function areMembers({ spec }: StatefulSet): boolean {
   return spec.updateStrategy?.type === 'OnDelete';
 }
 
-/** What keeps the servers from being as the file wants them, and how far they are. */
+/** Returns what blocks the servers from reaching the desired state, and the progress towards it. */
 export function membersChange(
   app: App,
   view: ClusterView,
@@ -93,7 +99,7 @@ export function membersChange(
   });
 }
 
-/** The pod of a member that is to be ended now; its StatefulSet makes it anew. */
+/** Returns the member pod to delete now, which its StatefulSet then recreates. */
 export function memberToEnd(app: App, view: ClusterView, ref: AppRef): string | undefined {
   const lease = leaseOf(view, ref);
   if (!hasSeveralServers(app.database) || lease === undefined) return undefined;
@@ -113,18 +119,18 @@ function membersIn(app: App, view: ClusterView, ref: AppRef): Members {
   return { set, pods: servers.filter((pod) => pod !== undefined) };
 }
 
-/** Kubernetes tells pods of an older template by this label. */
+/** The label with which Kubernetes records a pod's StatefulSet revision. */
 const REVISION = 'controller-revision-hash';
 
-/** Made from an older template than the one that is wanted now. */
+/** Returns the pods that were created from an older pod template. */
 function outdatedMembers(set: StatefulSet | undefined, pods: readonly Pod[]): readonly Pod[] {
   const { updateRevision, observedGeneration } = set?.status ?? {};
-  // Kubernetes has not looked at the template yet.
+  // The StatefulSet controller has not seen the new template yet.
   if (updateRevision === undefined || observedGeneration !== set?.metadata.generation) return pods;
   return pods.filter(({ metadata }) => metadata.labels?.[REVISION] !== updateRevision);
 }
 
-/** The pod that is to be ended next, since it was made from an older template. */
+/** Returns the outdated pod that is to be replaced next. */
 export function memberToReplace(
   set: StatefulSet | undefined,
   pods: readonly Pod[],
@@ -145,7 +151,7 @@ export function memberToReplace(
   return nextToReplace(members, lease, pods.length === set.spec.replicas);
 }
 
-/** Kubernetes has not looked at the template yet, or one is on its way already. */
+/** Returns true while the StatefulSet controller has not seen the new template, or a pod is already terminating. */
 function isMoving({ metadata, status }: StatefulSet, pods: readonly Pod[]): boolean {
   const isLeaving = (pod: Pod): boolean => pod.metadata.deletionTimestamp !== undefined;
   return status?.observedGeneration !== metadata.generation || pods.some(isLeaving);

@@ -1,4 +1,4 @@
-/** The Jobs of a set of migrations become an observation. Pure. */
+/** Converts the migration Jobs into an observation. Pure. */
 import { defined } from '../../../base/defined.ts';
 import { valueAt } from '../../../base/raw-value.ts';
 import { readNames, readReport, type JobReport } from '../../../migration/job-report.ts';
@@ -8,21 +8,21 @@ import { conditionOf, holds, time, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 export interface MigrationsInput {
-  /** The wanted set; undefined without migrations. */
+  /** The hash of the desired set, or undefined without migrations. */
   readonly set: string | undefined;
-  /** The set in force, whose contract is of interest; undefined without migrations. */
+  /** The hash of the active set, whose contract phase is observed. It is undefined without migrations. */
   readonly inForce: string | undefined;
-  /** How many files it has, where that is known. */
+  /** The number of files in the desired set, if it is known. */
   readonly files: number;
   readonly jobs: readonly Job[];
   readonly pods: readonly Pod[];
-  /** Milliseconds since the epoch. */
+  /** The time in ms since the epoch. */
   readonly now: number;
 }
 
-/** The label by which a Job's pods are found. */
+/** The label that links a pod to its Job. */
 const JOB_LABEL = 'batch.kubernetes.io/job-name';
-/** After this time a Job counts as unable to start, even if Kubernetes names no reason; ms. */
+/** After this many ms a Job counts as unable to start, even if Kubernetes gives no reason. */
 const STARTS_WITHIN = 300_000;
 
 export function observeMigrations(input: MigrationsInput): MigrationsObservation {
@@ -57,7 +57,7 @@ function observeJob(job: Job, input: MigrationsInput): Omit<MigrationsObservatio
     : { state: 'applied', applied, pending };
 }
 
-/** Of a Job that is not complete. */
+/** Observes a Job that has not completed. */
 function observeWork(
   job: Job,
   input: MigrationsInput,
@@ -73,7 +73,10 @@ function observeWork(
   return { state: 'held', problem: words ?? conditionOf(job, 'Failed')?.message ?? 'the Job failed' };
 }
 
-/** Of a running `migrations.run`. It gives the start and not the time since, which would change the status in every reconcile. */
+/**
+ * Describes a running `migrations.run` command. It gives the start time, because the elapsed time would change the
+ * status at every reconciliation.
+ */
 function commandProgress(job: Job, { pods }: MigrationsInput): string | undefined {
   const [pod] = youngestFirst(podsOf(job, pods));
   const since = valueAt(pod, 'status', 'containerStatuses', '0', 'state', 'running', 'startedAt');
@@ -87,8 +90,9 @@ function commandProgress(job: Job, { pods }: MigrationsInput): string | undefine
 }
 
 /**
- * Why a Job does not start, and what to do; undefined for a Job that works, or has ended. Kubernetes never fails a Job whose
- * pod has no image or no node, or can't be made. Such a Job would hold up every other set of files for ever.
+ * Explains why a Job does not start, and what to do. Returns undefined for a Job that has started or finished.
+ * Kubernetes never fails a Job whose pod has no image or node or cannot be created, and such a Job would block every
+ * later set forever.
  */
 export function startProblem(
   job: Job,
@@ -103,21 +107,21 @@ export function startProblem(
   );
 }
 
-/** Only the events of a Job or a pod tell of a quota or a missing volume. */
+/** An exceeded quota or a missing volume only shows in the Events of the Job or pod. */
 function overdue({ kind, metadata }: Job | Pod, now: number): string | undefined {
   const age = now - (time(metadata.creationTimestamp) ?? now);
   return age > STARTS_WITHIN ? `see: kubectl describe ${kind.toLowerCase()} ${metadata.name}` : undefined;
 }
 
-/** A pod that has failed counts too: its Job tries again, and fails in the end. */
+/** A failed pod counts as started, because its Job retries and eventually fails. */
 function hasStarted({ status }: Pod): boolean {
   const { running, terminated } = status?.containerStatuses?.[0]?.state ?? {};
   return status?.phase === 'Failed' || (running ?? terminated) !== undefined;
 }
 
 /**
- * What the Jobs of the set in force tell. Where the pod with their last words is gone, the Job of the contract finds
- * out: it does nothing when there is nothing to do.
+ * Derives the contract phase from the Jobs of the active set. If the pod with the report is gone, the contract Job is
+ * run anyway, and does nothing if nothing is pending.
  */
 function observeContract(input: MigrationsInput): ContractObservation | undefined {
   const { inForce: set, jobs, pods } = input;
@@ -132,7 +136,10 @@ function observeContract(input: MigrationsInput): ContractObservation | undefine
   return { set, state: job === undefined ? 'pending' : 'applied', files };
 }
 
-/** As the Job that expands has told; or as it had when the Job of the contract was made. */
+/**
+ * Returns the files that the expand Job reported, or else those that were recorded on the contract Job when it was
+ * created.
+ */
 function contractFiles(
   jobs: readonly Job[],
   contract: Job | undefined,
@@ -157,7 +164,7 @@ function isContract({ metadata }: Job): boolean {
   return metadata.annotations?.[ANNOTATIONS.phase] === 'contract';
 }
 
-/** A Job that has ended, one way or the other. */
+/** Returns whether a Job has completed or failed. */
 export function isFinished(job: Job): boolean {
   return holds(job, 'Complete') || holds(job, 'Failed');
 }
@@ -166,7 +173,7 @@ function setOf(job: Job): string | undefined {
   return job.metadata.annotations?.[ANNOTATIONS.template];
 }
 
-/** What the youngest pod that has something to say says. */
+/** Returns the termination message or problem of the newest pod that has one. */
 function lastWords(pods: readonly Pod[]): string | undefined {
   return youngestFirst(pods)
     .map(wordsOf)

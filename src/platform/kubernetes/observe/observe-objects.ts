@@ -1,4 +1,4 @@
-/** What an application should consist of, compared with what there is; and what nobody wants any more. Pure. */
+/** Compares an application's desired objects with the live ones, and finds orphans. Pure. */
 import type { ObjectObservation } from '../../observation.ts';
 import type { KubeObject } from '../../../kube/kube-object.ts';
 import { OWNED_KINDS, type AppRef, type ClusterView } from '../cluster-view.ts';
@@ -22,7 +22,7 @@ import { trialJob } from './observe-trial.ts';
 
 export interface ObjectsInput extends AppRef {
   readonly view: ClusterView;
-  /** Of the App. */
+  /** The App's UID. */
   readonly uid: string;
   readonly wanted: ClusterPrepared;
   readonly inForce: ClusterPrepared;
@@ -54,7 +54,7 @@ export function observeObjects(input: ObjectsInput): ObjectObservation[] {
   ];
 }
 
-/** Made from the StatefulSet's template once, and never by that again. */
+/** A StatefulSet creates its claims once and never updates them, so they are compared separately. */
 function claimsOf({ view, namespace, wanted }: ObjectsInput): ObjectObservation[] {
   return databaseServers(wanted.app).flatMap(({ claim: name }) => {
     const live = view.get<PersistentVolumeClaim>('PersistentVolumeClaim', { namespace, name });
@@ -65,7 +65,10 @@ function claimsOf({ view, namespace, wanted }: ObjectsInput): ObjectObservation[
   });
 }
 
-/** The database's pods have the accounts of the Secret as it is now; a mark on the pod hurries the kubelet. */
+/**
+ * Finds the database pods that may have mounted an older version of the accounts Secret. Annotating them makes the
+ * kubelet refresh it.
+ */
 function accountsOf({ view, namespace, name, wanted }: ObjectsInput): ObjectObservation[] {
   const secret = view.get<Secret>('Secret', { namespace, name: namesOf(name).database });
   if (secret === undefined) return [];
@@ -78,7 +81,10 @@ function accountsOf({ view, namespace, name, wanted }: ObjectsInput): ObjectObse
   });
 }
 
-/** A lease of earlier days, or one that is to name another server; and a pod that does not follow its template yet, which Kubernetes leaves to the controller. */
+/**
+ * Finds a stale lease, a lease that needs a switchover, or an outdated pod. With the `OnDelete` strategy, Kubernetes
+ * leaves replacing pods to the controller.
+ */
 function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservation[] {
   const about = { phase: 'database', part: 'database', state: 'orphaned' } as const;
   const lease = { ...about, kind: 'ConfigMap', name: namesOf(ref.name).database };
@@ -91,8 +97,8 @@ function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservat
 }
 
 /**
- * Migrators that were given up on a node that does not answer: their Job waits for them for ever. Should one
- * still be at work, the lock in the database keeps the next one waiting.
+ * Finds terminating migration pods on unreachable nodes, which their Job would wait for forever. If one is still
+ * running, the migration lock in the database makes the next one wait.
  */
 function lostMigrators({ view, namespace, name }: ObjectsInput): ObjectObservation[] {
   const silent = silentNodes(view.all<Node>('Node'));
@@ -112,7 +118,7 @@ function lostMigrators({ view, namespace, name }: ObjectsInput): ObjectObservati
     }));
 }
 
-/** What this App owns and nobody wants any more. A Job that still runs is left to end. */
+/** Finds the objects that this App owns but no longer needs. A running Job is allowed to finish. */
 function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObservation[] {
   const { view, namespace, name, uid, wanted, inForce } = input;
   const trial = trialJob(input)?.metadata.name;
@@ -129,7 +135,7 @@ function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObserva
   const isKept = (object: KubeObject): boolean => {
     if (object.kind === 'Job' && object.metadata.labels?.['app.kubernetes.io/name'] === TRIAL)
       return object.metadata.name === trial;
-    // What only says who may do what goes with the App, and harms nobody until then.
+    // Unused RBAC objects are harmless, and are deleted with the App.
     if (['ServiceAccount', 'Role', 'RoleBinding'].includes(object.kind ?? '')) return true;
     if (object.kind === 'Job') return jobs.includes(object.metadata.name) || !isFinished(object);
     const key = `${object.kind} ${object.metadata.name}`;
@@ -148,7 +154,10 @@ function orphans(input: ObjectsInput, known: ReadonlySet<string>): ObjectObserva
     }));
 }
 
-/** Only what the controller made: migration files that were deployed with the App have another owner's mark. */
+/**
+ * Matches only objects that the controller created. Migration files that were deployed with the App have no controller
+ * reference to it.
+ */
 function isOwned({ metadata }: KubeObject, uid: string): boolean {
   return metadata.ownerReferences?.some((owner) => owner.uid === uid && owner.controller === true) ?? false;
 }

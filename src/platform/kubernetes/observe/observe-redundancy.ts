@@ -1,4 +1,4 @@
-/** What an application that works lacks to survive the next failure. Pure. */
+/** Finds the missing redundancy that could make a working application go down at the next failure. Pure. */
 import type { DatabaseObservation, RedundancyObservation } from '../../observation.ts';
 import { holds, silentNodes, type Deployment, type Node, type Pod } from './kinds.ts';
 import { sharedNodes } from './placement.ts';
@@ -8,7 +8,7 @@ export interface RedundancyInput {
   readonly database: DatabaseObservation;
   /** One ready pod of each is enough for the application to be ready. */
   readonly deployments: Readonly<Record<'router' | 'ledger', Deployment | undefined>>;
-  /** Of the application, of any part. */
+  /** All pods of the application. */
   readonly pods: readonly Pod[];
   readonly nodes: readonly Node[];
 }

@@ -1,12 +1,12 @@
-/** How far Kubernetes is with a Deployment. Pure. */
+/** Observes the progress of a Deployment's rollout. Pure. */
 import type { InstanceObservation, RolloutObservation } from '../../observation.ts';
 import { hadTimeWithDatabase, isDatabaseDown, type DatabaseClock } from '../../time-with-database.ts';
 import { conditionOf, time, type Deployment } from './kinds.ts';
 
-/** How long a release waits for nodes and images beyond the time that its instances have; ms. */
+/** How long a release may wait for nodes and images after its progress deadline, in ms. */
 const CLUSTER_PATIENCE = 600_000;
 
-/** @param instances those of the service */
+/** @param instances the service's instances */
 export function observeRollout(
   deployment: Deployment | undefined,
   instances: readonly InstanceObservation[],
@@ -21,14 +21,17 @@ export function observeRollout(
   const problem = progressOf(replicas, counts, failing);
   if (counts.observedGeneration < generation) return { state: 'changing', replicas, problem };
   if (isOverdue(deployment, instances, { database, now }))
-    // Between two deaths an instance does not fail: it has been started again.
+    // A crash-looping instance is not marked as failed while it restarts, so all instances are searched for a problem.
     return { state: 'stuck', replicas, problem: progressOf(replicas, counts, [...failing, ...instances]) };
   if (isComplete(replicas, counts)) return { state: 'complete', replicas };
   const waits = `waits for the database (${progressOf(replicas, counts, [])})`;
   return { state: 'changing', replicas, problem: isDatabaseDown(database) ? waits : problem };
 }
 
-/** Only a version that has run, or that can't, is a bad one: for a node or an image it is waited longer. Time without a database does not count. */
+/**
+ * A release is only bad if it has run and failed, or cannot run. Waiting for a node or an image gets extra time, and
+ * time without a database does not count.
+ */
 function isOverdue(
   deployment: Deployment,
   instances: readonly InstanceObservation[],
@@ -51,13 +54,13 @@ function isComplete(wanted: number, { replicas, updatedReplicas, availableReplic
   return updatedReplicas === wanted && availableReplicas >= wanted && replicas === wanted;
 }
 
-/** How many are ready, and what is wrong with the first one of which that is known. */
+/** Returns the number of ready instances, and the first known problem. */
 function progressOf(
   wanted: number,
   { availableReplicas, updatedReplicas }: Counts,
   instances: readonly InstanceObservation[],
 ): string {
-  // All are ready, but some of them are those before.
+  // If enough instances are ready, some of them are still of the old revision.
   const progress =
     availableReplicas < wanted
       ? `${availableReplicas} of ${wanted} ready`

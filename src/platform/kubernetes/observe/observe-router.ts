@@ -1,6 +1,7 @@
 /**
- * The routers become an observation. They follow instances and tables by themselves, so what is published
- * is what they work by, or will in a moment; an owner that they don't know yet is waited for by them. Pure.
+ * Converts the routers into an observation. Routers watch instances and tables themselves, so the published state is
+ * taken as the state that they use or are about to use. A router holds back a table until it knows all its owners.
+ * Pure.
  */
 import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
@@ -15,10 +16,10 @@ export interface RouterInput {
   readonly namespace: string;
   readonly inForce: ClusterPrepared;
   readonly tables: Readonly<Record<string, OwnerTable>>;
-  /** Epochs of owner tables as they were last told; one that was deleted goes on from there. */
+  /** The last reported epoch of each owner table. The replacement of a deleted table continues from there. */
   readonly lastEpochs: Readonly<Record<string, number>>;
   readonly deployment: Deployment | undefined;
-  /** Pods of the application, of any part. */
+  /** All pods of the application. */
   readonly pods: readonly Pod[];
   readonly instances: readonly InstanceObservation[];
 }
@@ -41,7 +42,10 @@ export function observeRouter(input: RouterInput): RouterObservation {
   return { ...about, state: deployment === undefined ? 'absent' : 'starting', ...defined({ problem }) };
 }
 
-/** Routers may work by a table that was published and lost before it was told of: so many epochs are passed over. */
+/**
+ * The number of epochs to skip after a table is lost. Routers may be using a table that was published but never
+ * reported in the status.
+ */
 const UNTOLD = 100;
 
 function epochOf(service: string, { tables, lastEpochs }: RouterInput): number | undefined {

@@ -1,17 +1,20 @@
-/** Whether autoscalers get the figures that they scale by. Pure. */
+/** Observes whether the autoscalers are receiving metrics. Pure. */
 import type { App } from '../../../app/model.ts';
 import type { ScalingObservation } from '../../observation.ts';
 import { isScaledByLoad } from '../objects/service-objects.ts';
 import { conditionOf, type HorizontalPodAutoscaler } from './kinds.ts';
 
-/** How a cluster gets figures of CPU and memory. */
+/** The command that gives a cluster CPU and memory metrics. */
 export const INSTALL_METRICS_SERVER =
   'kubectl apply -f https://github.com/kubernetes-sigs/metrics-server/releases/latest/download/components.yaml';
 
-/** Nobody answers at metrics.k8s.io; not that there are no figures of a pod yet. */
+/** Matches a missing metrics.k8s.io API, but not a pod that has no metrics yet. */
 const NO_METRICS_API = /could not find the requested resource|unable to handle the request/;
 
-/** By service; those that are scaled by load. @param autoscaler the one of a service */
+/**
+ * Returns the state of each service that has an autoscaler.
+ * @param autoscaler looks up a service's autoscaler
+ */
 export function observeScaling(
   { services }: App,
   autoscaler: (service: string) => HorizontalPodAutoscaler | undefined,

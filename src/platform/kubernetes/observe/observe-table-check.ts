@@ -12,13 +12,16 @@ import { holds, type Job, type Pod } from './kinds.ts';
 import { podProblem } from './pod-problem.ts';
 
 interface Servers {
-  /** The StatefulSet as it is desired, and as it is. */
+  /** The desired and the live StatefulSet. */
   readonly wanted: KubeObject;
   readonly live: KubeObject;
   readonly lease: Lease | undefined;
 }
 
-/** Undefined unless the servers are to change to a topology with several. Taking back a pending change needs no check. */
+/**
+ * Returns undefined unless the database is changing to a topology with several servers. Reverting a pending change
+ * needs no check.
+ */
 export function neededTableCheck(
   app: App,
   { wanted, live, lease }: Servers,
@@ -34,7 +37,10 @@ export function neededTableCheck(
   return tableCheckJob({ app, topology, image: next.image, imagePullPolicy: next.imagePullPolicy }, about);
 }
 
-/** Undefined once it has passed: unlike the replacement of a single server, the change does not wait for other applications. */
+/**
+ * Returns undefined once the check has passed. Unlike the replacement of a single server, the change does not wait for
+ * other applications.
+ */
 export function observeTableCheck(job: Job, pods: readonly Pod[]): DatabaseTrial | undefined {
   if (holds(job, 'Complete')) return undefined;
   const problem = pods

@@ -1,4 +1,4 @@
-/** Whether the database that runs has to wait for the trial of the one that is wanted. Pure. */
+/** Decides whether a database change must wait for a preflight Job, and observes that Job. Pure. */
 import { defined } from '../../../base/defined.ts';
 import { hasSeveralServers } from '../../../app/several-servers.ts';
 import type { DatabaseTrial } from '../../observation.ts';
@@ -20,8 +20,9 @@ export interface TrialInput extends AppRef {
 }
 
 /**
- * The Job; undefined when nothing has to be tried: a server that does not answer anyway is replaced at once, and of several the
- * first replica is the trial. A change to a topology with several servers is tried by a check of the tables.
+ * Returns the preflight Job, or undefined if none is needed. A server that is down anyway is replaced immediately, and
+ * with several servers the first replica serves as the test. For a change to a topology with several servers, the Job
+ * checks the tables.
  */
 export function trialJob(
   { view, namespace, name, wanted, inForce }: TrialInput,
@@ -39,7 +40,7 @@ export function trialJob(
   const about = { namespace, ...defined({ owner }) };
   if (hasSeveralServers(wanted.app.database)) return neededTableCheck(wanted.app, sets, about);
   const job = databaseTrial(wanted.app, sets, about);
-  // Asked last, since it takes longest.
+  // Drift is checked last, because it is the slowest check.
   return job !== undefined && driftOf(stamped(set).manifest, live) !== undefined ? job : undefined;
 }
 

@@ -1,10 +1,13 @@
-/** How many users instances have, as far as the routers know. */
+/** Fetches the user counts of instances from the routers. */
 import type { App } from '../../../app/model.ts';
 import { instanceCount } from '../../../scaling/instance-count.ts';
 import type { InstanceObservation } from '../../observation.ts';
 import type { RouterStates } from '../router-states.ts';
 
-/** By instance. Routers are asked only where it matters: an instance leaves, or there are more than wanted. */
+/**
+ * Returns the counts by instance id. The routers are only queried when it matters: an instance is draining, or a
+ * scale-down is pending.
+ */
 export async function observeUsers(
   instances: readonly InstanceObservation[],
   app: App,

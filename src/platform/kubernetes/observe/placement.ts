@@ -1,4 +1,4 @@
-/** Which nodes can take pods, and which pods share a node although they need not. Pure. */
+/** Finds the nodes that can run pods, and the pods that share a node unnecessarily. Pure. */
 import { listed } from '../../../base/format.ts';
 import { SERVICE_LABEL, ZONE_LABEL } from '../objects/names.ts';
 import { holds, type Node, type Pod } from './kinds.ts';
@@ -14,7 +14,7 @@ function takesPods(node: Node): boolean {
   return holds(node, 'Ready') && node.spec?.unschedulable !== true && blockingTaints(node).length === 0;
 }
 
-/** It is not reserved, as a control plane is, and its cloud has initialized it. It may be down just now. */
+/** Returns whether a node is initialized and not reserved, as a control plane node is. It may be temporarily down. */
 function isWorker(node: Node): boolean {
   return blockingTaints(node).every((key) => key.startsWith(TRANSIENT_TAINT));
 }
@@ -24,7 +24,7 @@ export function lacksZones(nodes: readonly Node[]): boolean {
   return nodes.some((node) => isWorker(node) && node.metadata.labels?.[ZONE_LABEL] === undefined);
 }
 
-/** Changes whenever a node changes in a way that matters to an application. */
+/** Returns a value that changes whenever a node changes in a way that affects an application. */
 export function nodeSummary(node: Node): string {
   const zone = node.metadata.labels?.[ZONE_LABEL];
   return JSON.stringify([holds(node, 'Ready'), takesPods(node), isWorker(node), zone]);
@@ -34,9 +34,10 @@ const PART_LABEL = 'app.kubernetes.io/name';
 const SPREAD_PARTS: ReadonlySet<string> = new Set(['router', 'ledger', 'database', 'holdfast']);
 
 /**
- * A warning for each part whose pods all run on one node, and for database servers of which any two do, while another node could take one.
- * @param pods of one application, or of the controller
- * @returns undefined on a cluster with one node, where there is no choice
+ * Returns a warning for each component whose pods all run on one node, and for any two database servers that share one,
+ * if another node is free.
+ * @param pods the pods of one application, or of the controller
+ * @returns undefined on a single-node cluster
  */
 export function sharedNodes(pods: readonly Pod[], nodes: readonly Node[]): string[] | undefined {
   if (nodes.filter(isWorker).length < 2) return undefined;
@@ -78,7 +79,7 @@ function isStaying({ metadata, status }: Pod): boolean {
   return metadata.deletionTimestamp === undefined && !['Failed', 'Succeeded'].includes(status?.phase ?? '');
 }
 
-/** A new pod may well start beside the one that it replaces. */
+/** During a rollout, a new pod may legitimately start next to the one that it replaces. */
 function isRollingOut(pods: readonly Pod[]): boolean {
   return new Set(pods.map(({ metadata }) => metadata.labels?.['pod-template-hash'])).size > 1;
 }

@@ -1,8 +1,8 @@
-/** Why a pod does not work, in words for people: Kubernetes' own, and what to do where that is known. Pure. */
+/** Explains why a pod is not working, with Kubernetes' own message and a remedy if one is known. Pure. */
 import { SERVICE_LABEL } from '../objects/names.ts';
 import { conditionOf, time, type ContainerState, type ContainerStatus, type Pod } from './kinds.ts';
 
-/** What a container waits for that will hardly pass by itself. */
+/** Waiting reasons that are unlikely to resolve by themselves. */
 const FAILURES = new Set([
   'CrashLoopBackOff',
   'ImagePullBackOff',
@@ -16,11 +16,14 @@ const FAILURES = new Set([
 
 export interface PodProblem {
   readonly text: string;
-  /** It will hardly pass by itself. */
+  /** Whether the problem is unlikely to resolve by itself. */
   readonly failed: boolean;
 }
 
-/** Undefined while nothing is wrong. @param silent nodes that do not answer */
+/**
+ * Returns undefined if nothing is wrong.
+ * @param silent the names of unreachable nodes
+ */
 export function podProblem(pod: Pod, silent: ReadonlySet<string>): PodProblem | undefined {
   const node = pod.spec.nodeName;
   if (node !== undefined && silent.has(node)) return { text: `node ${node} does not answer`, failed: false };
@@ -50,7 +53,10 @@ const WORKER_DELAYED: PodProblem = {
   failed: false,
 };
 
-/** The kubelet backs off after every exit, also when a worker has done its work. One that exits at once has not started. */
+/**
+ * The kubelet backs off after every exit, even when a worker has finished its work successfully. A worker that exits
+ * immediately still counts as failing.
+ */
 export function isWorkerBetweenRuns(pod: Pod, container: ContainerStatus | undefined): boolean {
   if (container?.state?.waiting?.reason !== 'CrashLoopBackOff') return false;
   const isWorker =
@@ -58,12 +64,12 @@ export function isWorkerBetweenRuns(pod: Pod, container: ContainerStatus | undef
   return isWorker && hasWorked(container.lastState?.terminated);
 }
 
-/** The kubelet's times are whole seconds. */
+/** The kubelet's timestamps have a resolution of one second. */
 function hasWorked(end: End | undefined): boolean {
   return end?.exitCode === 0 && (time(end.finishedAt) ?? 0) - (time(end.startedAt) ?? Infinity) > 1_000;
 }
 
-/** @param start how long it may take to get ready */
+/** @param start the time that the container has to become ready */
 function problemOf(container: ContainerStatus, start: StartTime | undefined): PodProblem | undefined {
   const last = lastEnd(container, start);
   const wait = container.state?.waiting;
@@ -74,7 +80,7 @@ function problemOf(container: ContainerStatus, start: StartTime | undefined): Po
   return endProblem(container, last);
 }
 
-/** @param last how it ended last */
+/** @param last a description of the container's last exit */
 function endProblem(
   { name, state, ready, restartCount }: ContainerStatus,
   last: string | undefined,
@@ -85,7 +91,7 @@ function endProblem(
   return { text: join(`${name} was started again`, last), failed: false };
 }
 
-/** How a container ended last: by whom, an exit code, and the last lines that it wrote. */
+/** Describes a container's last exit: the cause or exit code, and its last output. */
 function lastEnd({ state, lastState }: ContainerStatus, start: StartTime | undefined): string | undefined {
   const end = state?.terminated ?? lastState?.terminated;
   return end && join(howItEnded(end, start), end.message?.trim());
@@ -100,14 +106,14 @@ function howItEnded(end: End, start: StartTime | undefined): string {
   return `exit code ${end.exitCode}`;
 }
 
-/** A service's own bounds on its start; s. */
+/** The limits of a service's startup probe, in seconds. */
 interface StartTime {
   readonly seconds: number;
-  /** Between being told to end and being killed. */
+  /** The time between SIGTERM and SIGKILL. */
   readonly grace: number;
 }
 
-/** Of the container of a service; how long Holdfast's own may take is not the user's to say. */
+/** Returns undefined for Holdfast's own containers, whose limits the user cannot configure. */
 function startOf({ metadata, spec }: Pod, { name }: ContainerStatus): StartTime | undefined {
   if (metadata.labels?.[SERVICE_LABEL] !== name) return undefined;
   const probe = spec.containers?.find((container) => container.name === name)?.startupProbe;
@@ -116,12 +122,15 @@ function startOf({ metadata, spec }: Pod, { name }: ContainerStatus): StartTime 
   return { seconds: periodSeconds * failureThreshold, grace };
 }
 
-/** Exit codes of a program that was told to end: by itself, by SIGTERM, by SIGKILL. */
+/** The exit codes of a program that was told to stop: a clean exit, SIGTERM and SIGKILL. */
 const TOLD_TO_END: ReadonlySet<number> = new Set([0, 143, 137]);
-/** Probes and the kubelet's own work are late by so much, and its times are whole seconds; s. */
+/** The tolerance for the delays of probes and the kubelet, and for its rounded timestamps, in seconds. */
 const LATE = 5;
 
-/** The kubelet does not say why it ended a container, but one that it gave up lived for just that long. */
+/**
+ * The kubelet does not record why it stopped a container, but one that failed its startup probe ran for about the
+ * probe's limit.
+ */
 function wasEndedForNotStarting({ exitCode, startedAt, finishedAt }: End, start: StartTime): boolean {
   const [from, to] = [time(startedAt), time(finishedAt)];
   if (from === undefined || to === undefined || !TOLD_TO_END.has(exitCode)) return false;

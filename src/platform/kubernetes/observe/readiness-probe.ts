@@ -1,4 +1,4 @@
-/** Why an instance that was ready is not any more. The kubelet records only that its probe fails. Pure. */
+/** Explains why a running instance has become unready. The kubelet only records that its probe fails. Pure. */
 import { PORTS, SERVICE_LABEL } from '../objects/names.ts';
 import { holds, type ContainerSpec, type Pod } from './kinds.ts';
 
@@ -7,11 +7,11 @@ export interface ReadinessProbe {
   readonly port: number;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** In ms. */
+  /** The timeout in ms. */
   readonly timeout: number;
 }
 
-/** The probe that a service's running container fails; undefined for any other pod. */
+/** Returns the probe that a service's running container is failing, or undefined for any other pod. */
 export function failingProbe(pod: Pod): ReadinessProbe | undefined {
   const container = ownContainer(pod);
   const { httpGet, timeoutSeconds = 1 } = container?.readinessProbe ?? {};
@@ -31,7 +31,7 @@ function isUnready(pod: Pod, container: string | undefined): boolean {
   return isStaying && started === true && ready === false && !holds(pod, 'Ready');
 }
 
-/** @param probed what the controller's own requests have found, by pod */
+/** @param probed the results of the controller's own probes, by pod name */
 export function readinessProblem(
   pod: Pod,
   probed: ReadonlyMap<string, string> | undefined,

@@ -1,11 +1,11 @@
-/** What an App's conditions come to for somebody who waits for it, in kstatus' terms. Pure. */
+/** Summarizes an App's kstatus conditions for a client that waits for it. Pure. */
 import { untakenRelease } from '../helm-release.ts';
 import type { AppObject, Condition } from './kinds.ts';
 
 export interface Readiness {
-  /** `unseen`: the controller has not looked at the latest change yet. */
+  /** `unseen` means that the controller has not observed the latest change yet. */
   readonly state: 'ready' | 'waiting' | 'stalled' | 'unseen';
-  /** Why, and what to do where somebody has to act. */
+  /** The reason, and what to do if action is needed. */
   readonly message: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Whether the users of an application are really served: every router works by the structure and the owner
- * tables that are published, and has the instances that are ready. Pure.
+ * Checks that users are really being served: every router must use the published structure and owner tables, and know
+ * all ready instances. Pure.
  */
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { Stateful } from '../../../app/model.ts';
@@ -10,16 +10,16 @@ import type { InstanceObservation } from '../../observation.ts';
 import type { ClusterPrepared } from '../objects/prepared.ts';
 import { holds, isOnSilentNode, type Pod } from './kinds.ts';
 
-/** What a router must work by. */
+/** The configuration that every router must use. */
 export interface ExpectedRouting {
   readonly structure: string;
   readonly services: Readonly<Record<string, ExpectedService>>;
 }
 
 export interface ExpectedService {
-  /** Of the published table; absent while there is none, and for services without sessions. */
+  /** The epoch of the published table. It is absent for a stateless service, and until a table exists. */
   readonly epoch?: number;
-  /** Instances that are ready. */
+  /** The ids of the ready instances. */
   readonly instances: readonly string[];
 }
 
@@ -38,14 +38,17 @@ export function expectedRouting(
 }
 
 /**
- * Where sessions are handed over any table will do: whoever comes by an older one is forwarded, and newer ones follow
- * each other while copies move.
+ * With handoff any table will do. Requests that are routed by an older one are forwarded, and the epoch keeps rising
+ * while session replicas move.
  */
 function expectedEpoch({ handoff }: Stateful, table: OwnerTable | undefined): number | undefined {
   return handoff && table !== undefined ? 1 : table?.epoch;
 }
 
-/** The routers that users are sent to. @param silent nodes that do not answer */
+/**
+ * Returns the routers that receive traffic.
+ * @param silent the names of unreachable nodes
+ */
 export function servingRouters(pods: readonly Pod[], silent: ReadonlySet<string>): Pod[] {
   return pods.filter(
     (pod) =>
@@ -56,7 +59,10 @@ export function servingRouters(pods: readonly Pod[], silent: ReadonlySet<string>
   );
 }
 
-/** What a router lacks, as a sentence about it; undefined for nothing. @param state undefined: it can't be asked */
+/**
+ * Describes how a router is behind, as a phrase that follows its name. Returns undefined if it is up to date.
+ * @param state undefined if the router did not respond
+ */
 export function routingLack(state: RouterState | undefined, expected: ExpectedRouting): string | undefined {
   if (state === undefined)
     return 'does not say by what it routes (a NetworkPolicy has to let the controller reach its port 8081)';
@@ -73,7 +79,7 @@ function serviceLack(
   known: RouterState['services'][string] | undefined,
   { epoch, instances }: ExpectedService,
 ): string | undefined {
-  // A later epoch was published after what is expected was seen.
+  // A later epoch is fine, because it may have been published after this observation.
   if (epoch !== undefined && (known?.epoch ?? 0) < epoch)
     return `does not route by epoch ${epoch} of ${name} yet`;
   const usable = new Set((known?.servers ?? []).filter(({ up }) => up).map((server) => server.name));

@@ -1,47 +1,48 @@
 /**
- * What has become of the instances that an owner table names, where sessions are handed over. Pure.
+ * Decides whether the members of an owner table are alive, for a service with handoff. Pure.
  *
- * What always holds: nobody is taken for ended on a suspicion, since whoever has ended is not waited for. A pod that
- * is gone, or is on a node that does not answer, may still run there for a while.
+ * Invariant: a member is never declared ended on suspicion, because its successor does not wait for a member that has
+ * ended. A pod that is deleted or on an unreachable node may keep running for a while.
  */
 import type { Member } from '../../../protocol/told-table.ts';
 import { SERVICE_LABEL } from '../objects/names.ts';
 import type { ContainerStatus, Pod } from './kinds.ts';
 
-/** Where an incarnation was heard, and when last. */
+/** Where and when a run id last responded. */
 export interface HeardLife {
-  /** Of the pod. */
+  /** The pod's UID. */
   readonly uid: string;
-  /** How often the container had been started again then. What the API server tells may be late. */
+  /** The container's restart count at that time. The count from the API server may lag behind. */
   readonly restarts: number;
-  /** ms of a clock that never goes back. */
+  /** The time in ms on a monotonic clock. */
   readonly heardAt: number;
 }
 
 export interface FateInput {
   readonly members: readonly Member[];
-  /** Of the application. */
+  /** The application's pods. */
   readonly pods: readonly Pod[];
-  /** Names of the pods that have not been given up. */
+  /** The names of the pods that do not count as dead. */
   readonly present: ReadonlySet<string>;
-  /** By incarnation. */
+  /** The last sighting of each run id. */
   readonly lives: ReadonlyMap<string, HeardLife>;
-  /** The incarnation that was heard last in each pod, by its uid. */
+  /** The run id that last responded from each pod, by pod UID. */
   readonly latest: ReadonlyMap<string, string>;
   readonly now: number;
 }
 
 /**
- * - `there`: its pod is there, whether it answers or not
- * - `ended`: its process was seen to end
- * - `missing`: nothing is left of it, and it was not seen to end
+ * The liveness of a member:
+ * - `there`: its pod exists, whether or not it responds
+ * - `ended`: its process was seen to exit
+ * - `missing`: it has disappeared without being seen to exit
  */
 export type Fate = 'there' | 'ended' | 'missing';
 
-/** Whoever was heard so lately is there, whatever the API server tells of its container; ms. */
+/** A member that responded within this many ms is alive, whatever the API server says about its container. */
 const HEARD_LATELY_MS = 1_000;
 
-/** By incarnation, of all members. */
+/** Returns the liveness of every member, by run id. */
 export function fatesOf(input: FateInput): Map<string, Fate> {
   return new Map(input.members.map((member) => [member.incarnation, fateOf(member, input)]));
 }
@@ -58,13 +59,13 @@ function fateOf({ id, incarnation }: Member, { pods, present, lives, latest, now
   return present.has(pod.metadata.name) ? 'there' : 'missing';
 }
 
-/** Of one of whom nothing was heard yet, only that nobody is there now can be said. */
+/** For a member that has never responded, the restart count proves nothing; only a terminated container does. */
 function hasEnded(container: ContainerStatus | undefined, life: HeardLife | undefined, now: number): boolean {
   if (container === undefined || now - (life?.heardAt ?? -Infinity) < HEARD_LATELY_MS) return false;
   return container.restartCount > (life?.restarts ?? Infinity) || container.state?.terminated !== undefined;
 }
 
-/** That of the service itself. */
+/** Returns the status of the service's own container. */
 export function serviceContainer({ metadata, status }: Pod): ContainerStatus | undefined {
   const service = metadata.labels?.[SERVICE_LABEL];
   return status?.containerStatuses?.find((container) => container.name === service);
