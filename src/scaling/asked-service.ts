@@ -1,15 +1,18 @@
-/** What `scale` and `restart` may ask for. Pure. */
+/** Validates the arguments of `scale` and `restart`. Pure. */
 import { UserError } from '../base/errors.ts';
 import type { App, Service } from '../app/model.ts';
 
-/** @throws UserError when there is none of this name */
+/** @throws UserError when there is no service with this name */
 export function askedService({ services }: App, name: string): Service {
   const found = services.find((service) => service.name === name);
   if (found !== undefined) return found;
   throw new UserError(`there is no service "${name}"; there are ${services.map((s) => s.name).join(', ')}`);
 }
 
-/** @returns the bounds of the service. @throws UserError when the number is outside them */
+/**
+ * @returns the service's bounds
+ * @throws UserError when the count is outside them
+ */
 export function requireWithinBounds(app: App, name: string, count: number): { min: number; max: number } {
   const { min, max } = askedService(app, name).instances;
   if (count >= min && count <= max) return { min, max };

@@ -1,5 +1,2 @@
-/**
- * Between the end of an instance's own time after SIGTERM and its end by force; ms. Requests that it still runs end
- * meanwhile.
- */
+/** The time between the end of an instance's `stop` period and SIGKILL, in ms. It lets the last requests finish. */
 export const END_MARGIN = 5_000;

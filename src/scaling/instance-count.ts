@@ -1,6 +1,9 @@
 import type { Service } from '../app/model.ts';
 
-/** How many instances of a service are wanted, within the file's bounds. @param scale numbers asked for by hand, by service */
+/**
+ * Returns a service's desired number of instances, within the file's bounds.
+ * @param scale the manual overrides, by service
+ */
 export function instanceCount(service: Service, scale: Readonly<Record<string, number>>): number {
   const { min, max } = service.instances;
   return Math.min(max, Math.max(min, scale[service.name] ?? min));

@@ -1,7 +1,7 @@
-/** Looks at the load now and then: what happens within a shorter time is chance. */
+/** Samples the load at intervals that are long enough to smooth out noise. */
 import type { LoadSample } from './load.ts';
 
-/** Between two looks, and after one that told nothing; ms. */
+/** The interval between samples, and the delay after a failed one, in ms. */
 const INTERVAL = 4_000;
 const RETRY = 1_000;
 
@@ -9,20 +9,20 @@ export class LoadLooks {
   readonly #now: () => number;
   #newest: LoadSample | undefined;
 
-  /** @param now ms of a clock that never goes back */
+  /** @param now returns the time in ms on a monotonic clock */
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  /** Until the next look; ms. */
+  /** The time until the next sample, in ms. */
   get pause(): number {
     const left = this.#left();
     return left > 0 ? left : RETRY;
   }
 
   /**
-   * The newest look, after a new one where it is time for that.
-   * @param look undefined when nothing can be said just now: the one before stays the newest
+   * Returns the latest sample, and first takes a new one if it is due.
+   * @param look returns undefined if no sample is available now, which keeps the previous one
    */
   async newest(look: () => Promise<Omit<LoadSample, 'at'> | undefined>): Promise<LoadSample | undefined> {
     if (this.#left() > 0) return this.#newest;

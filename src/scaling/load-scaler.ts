@@ -1,19 +1,19 @@
 /**
- * Has the number of instances follow the load: more at once, fewer only after the load has been lower for a while, so that a
- * short calm costs nobody a start or a move. The same rules as a HorizontalPodAutoscaler's. Pure.
+ * The autoscaler. It scales up immediately, but scales down only after the load has been lower for a while, so that a
+ * short lull causes no restarts or session moves. It follows the rules of a HorizontalPodAutoscaler. Pure.
  */
 import type { Service } from '../app/model.ts';
 import { advise, followsLoad, type Advice, type LoadSample } from './load.ts';
 
-/** So long the load has to be lower before there are fewer; ms. */
+/** The scale-down stabilization window, in ms. */
 export const CALM = 300_000;
-/** At most so many times as many after one look: what is seen may be a moment. */
+/** One sample can multiply the instance count by at most this factor, because it may show only a spike. */
 const MOST_GROWTH = 2;
 
-/** What is to be remembered between two looks. */
+/** The state that is kept between samples. */
 export interface ScalerMemory {
   readonly sample?: LoadSample;
-  /** By service: how many instances were needed, and when. */
+  /** The recent recommendations for each service. */
   readonly needs: Readonly<Record<string, readonly Need[]>>;
 }
 
@@ -24,21 +24,21 @@ interface Need {
 
 export interface ScaledService {
   readonly service: Service;
-  /** How many are wanted now. */
+  /** The current desired count. */
   readonly count: number;
-  /** Incarnations of its instances. */
+  /** The run ids of its instances. */
   readonly ids: readonly string[];
-  /** Instances of another version are being replaced: nobody is taken away meanwhile. */
+  /** Whether a rolling release is in progress, during which it does not scale down. */
   readonly isReleased: boolean;
 }
 
 export interface Scaled {
   readonly memory: ScalerMemory;
-  /** By service; those whose number changes. */
+  /** The new count of each service whose count changes. */
   readonly changes: Readonly<Record<string, Advice>>;
 }
 
-/** @param sample the newest; one that is known already changes nothing */
+/** @param sample the latest sample; one that has already been processed changes nothing */
 export function scaleByLoad(
   memory: ScalerMemory,
   sample: LoadSample,
@@ -76,9 +76,9 @@ function look(
     ...instances,
     max: Math.min(instances.max, count * MOST_GROWTH),
   });
-  // Whoever has asked for this number by hand, or begins to look, has it for as long as it takes to know better.
+  // A manually raised count, or the count at the first sample, is held for a full stabilization window.
   const isNews = needs.length === 0 || isReleased || Math.max(...needs.map((need) => need.count)) < count;
-  // What was needed earlier keeps instances, and never brings back those that somebody has taken away.
+  // Earlier recommendations can keep instances, but never bring back those that were removed manually.
   const kept = needs
     .filter(({ at }) => now.at - at < CALM)
     .map((need) => ({ ...need, count: Math.min(need.count, count) }));
@@ -95,7 +95,7 @@ function within(count: number, { min, max }: { readonly min: number; readonly ma
   return Math.min(max, Math.max(min, count));
 }
 
-/** What was needed before something greater was decides nothing any more. */
+/** Drops the recommendations that a later, equal or higher one makes irrelevant. */
 function withoutCovered(needs: readonly Need[]): Need[] {
   return needs.filter(({ count }, at) => needs.slice(at + 1).every((later) => later.count < count));
 }

@@ -1,64 +1,64 @@
-/** What is known of the load of instances, and how many of them it needs. Pure. */
+/** Load samples, and the number of instances that a load needs. Pure. */
 import { defined } from '../base/defined.ts';
 import type { Service } from '../app/model.ts';
 
-/** Of one instance. What is not known, or not asked for, is left out. */
+/** The load of one instance. Metrics that are unknown or not needed are absent. */
 export interface InstanceLoad {
-  /** Processor time since it started; ms. */
+  /** The CPU time since it started, in ms. */
   readonly cpu?: number;
-  /** Requests since the router knows it. */
+  /** The number of requests since it was added to the router. */
   readonly requests?: number;
-  /** Users whose sessions it has now. */
+  /** The number of users whose sessions it holds now. */
   readonly sessions?: number;
 }
 
 export interface LoadSample {
-  /** ms of a clock that never goes back. */
+  /** The time in ms on a monotonic clock. */
   readonly at: number;
-  /** By the incarnations of instances that are ready. */
+  /** The load of each ready instance, by run id. */
   readonly instances: ReadonlyMap<string, InstanceLoad>;
-  /** Of the machine that all instances share: more of them than that get no more of it. */
+  /** The number of CPUs that all instances share. More instances than that would get no more CPU. */
   readonly processors?: number;
 }
 
-/** So many instances the load needs, and why, for people. */
+/** A recommended instance count, and a description of the reason. */
 export interface Advice {
   readonly count: number;
   readonly reason: string;
 }
 
-/** A use that is off by less than this share of what is aimed at is as it should be. */
+/** A utilization within this fraction of the target causes no change. */
 const TOLERANCE = 0.1;
-/** ms of one processor in a second. */
+/** The CPU time of one fully used CPU, in ms per second. */
 const PROCESSOR = 1000;
 
 interface Measured {
   readonly limit: keyof InstanceLoad;
-  /** Of all instances together; for what is counted since their start, in a second. */
+  /** The sum over all instances. For a counter, it is the rate per second. */
   readonly total: number;
-  /** What one is to have. */
+  /** The target for one instance. */
   readonly each: number;
 }
 
-/** A service's instances, and the two looks at them between which the load is taken. */
+/** Two successive samples, and the instances to measure between them. */
 export interface Looks {
   readonly before: LoadSample | undefined;
   readonly now: LoadSample;
-  /** Incarnations. */
+  /** The instances' run ids. */
   readonly ids: readonly string[];
 }
 
-/** Whether its number of instances follows the load where Holdfast itself counts that. */
+/** Returns whether a service scales by a metric that Holdfast itself can measure. */
 export function followsLoad({ instances: { cpu, requests, sessions } }: Service): boolean {
   return (cpu ?? requests ?? sessions) !== undefined;
 }
 
-/** Whether it follows what no autoscaler of a cluster knows. */
+/** Returns whether a service scales by sessions or requests, which a HorizontalPodAutoscaler cannot do. */
 export function followsUsers({ instances: { sessions, requests } }: Service): boolean {
   return (sessions ?? requests) !== undefined;
 }
 
-/** What the load asks for; undefined while there is nothing to go by. */
+/** Returns the recommendation for this load, or undefined if there is no data yet. */
 export function advise({ instances }: Service, looks: Looks): Advice | undefined {
   const { cpu, requests, sessions } = instances;
   const targets = defined({ cpu: cpu && (cpu / 100) * PROCESSOR, requests, sessions });
@@ -72,13 +72,16 @@ export function advise({ instances }: Service, looks: Looks): Advice | undefined
   return advices.toSorted((a, b) => b.count - a.count)[0];
 }
 
-/** Sessions are known from one look. A rate needs an instance that was ready at both: to start takes a processor for itself. */
+/**
+ * Sessions need only one sample. A rate needs an instance that was ready in both, because startup alone can use a whole
+ * CPU.
+ */
 function amountOf(id: string, limit: keyof InstanceLoad, { before, now }: Looks): number | undefined {
   const end = now.instances.get(id)?.[limit];
   if (limit === 'sessions' || end === undefined) return end;
   const first = before?.instances.get(id);
   if (before === undefined || first === undefined) return undefined;
-  // A router that has begun anew counts from 0.
+  // A restarted router counts from 0 again.
   return Math.max(0, end - (first[limit] ?? 0)) / ((now.at - before.at) / 1000);
 }
 
@@ -96,7 +99,7 @@ const IN_WORDS: Readonly<Record<keyof InstanceLoad, (amount: number) => string>>
   sessions: (number) => `${number} sessions`,
 };
 
-/** Whether the number of instances follows users that only the router can count, by their pins. */
+/** Returns whether a service scales by sessions that only the router can count, from its stick table. */
 export function followsPins({ instances, stateful }: Service): boolean {
   return instances.sessions !== undefined && stateful?.handoff === false;
 }

@@ -1,8 +1,9 @@
 /**
- * How the instances of one service get from where they are to what is wanted: as many as asked for, all
- * from the wanted template. Level-based: looks only at the present, so it can begin at any moment.
- * Always holds: an instance is retired only while enough others are ready, and a new one of a new
- * template must be ready before an old one goes.
+ * Plans the rolling update and scaling of one service, towards the desired count and revision. It is level-based: it
+ * looks only at the current state, so it can start at any moment. Pure.
+ *
+ * Invariants: an instance is only drained while enough others are ready, and an instance of a new revision must be
+ * ready before an old one goes.
  */
 import type { InstanceObservation } from '../platform/observation.ts';
 import { restartsIn } from '../base/backoff.ts';
@@ -11,17 +12,17 @@ export interface RolloutWanted {
   readonly service: string;
   readonly count: number;
   readonly template: string;
-  /** How many may start at a time while others serve users. */
+  /** The number of instances that may start concurrently while others are serving. */
   readonly startsAtOnce: number;
-  /** How long an instance may take to get ready, in ms. */
+  /** How long an instance may take to become ready, in ms. */
   readonly startWithin: number;
-  /** How long a leaving instance may keep its users, in ms. */
+  /** How long a draining instance may keep its users, in ms. */
   readonly leaveWithin: number;
-  /** How long an instance may take to end after SIGTERM, in ms. */
+  /** How long an instance may take to exit after SIGTERM, in ms. */
   readonly stopWithin: number;
 }
 
-/** What the router knows of one instance: `drained` when it sends nobody new and nobody is left. */
+/** The router's view of one instance. `drained` means that it gets no new users and has none left. */
 export interface Traffic {
   readonly drained: boolean;
   readonly users: number;
@@ -41,7 +42,7 @@ export type InstanceStep =
       readonly reason: string;
     }
   | { readonly kind: 'rejoin-instance'; readonly id: string }
-  /** `failure`: it is ended for what it did or did not do, and its next start waits accordingly. */
+  /** `failure` means that the instance is stopped because it failed, so its next start is delayed by backoff. */
   | {
       readonly kind: 'stop-instance';
       readonly id: string;
@@ -58,7 +59,7 @@ interface Situation {
   readonly instances: readonly InstanceObservation[];
 }
 
-/** The steps that are due now. An empty list means: as wanted, or waiting for something. */
+/** Returns the steps that are due now. An empty list means that the service is either up to date or waiting. */
 export function planRollout(
   wanted: RolloutWanted,
   instances: readonly InstanceObservation[],
@@ -69,10 +70,13 @@ export function planRollout(
   return [...endings(situation), ...calmly(situation, changes(situation))];
 }
 
-/** For so long at most a start takes a processor for itself; what takes longer mostly waits for something else. In ms. */
+/**
+ * A start is assumed to use a whole CPU for at most this many ms. One that takes longer is mostly waiting for something
+ * else.
+ */
 const START_AT_WORK = 2_000;
 
-/** A program that starts is busy, and users of the instances that serve would wait for the processors. */
+/** Limits concurrent starts, because they take CPU from the instances that are serving users. */
 function calmly({ wanted, instances, now }: Situation, steps: readonly InstanceStep[]): InstanceStep[] {
   if (!instances.some(isReady)) return [...steps];
   const starting = instances.filter(
@@ -82,7 +86,7 @@ function calmly({ wanted, instances, now }: Situation, steps: readonly InstanceS
   return steps.filter(({ kind }) => kind !== 'start-instance' || room-- > 0);
 }
 
-/** Instances on their way out, and those that failed for good. */
+/** Returns the steps for draining and stopping instances, and for those that hang or never became ready. */
 function endings({ wanted, instances, traffic, now }: Situation): InstanceStep[] {
   return instances.flatMap((instance): InstanceStep[] => {
     const { id } = instance;
@@ -115,8 +119,8 @@ function hangs({ session }: InstanceObservation): string {
 }
 
 /**
- * What is due for an instance that is to end. One that was not told yet, because the controller died in
- * between, is told; one that does not end in time is killed. Times in ms.
+ * Returns the steps for a stopping instance. It is signalled if the controller died before doing so, and killed if it
+ * does not exit in time. Times are in ms.
  */
 export function endStopping(instance: InstanceObservation, within: number, now: number): InstanceStep[] {
   const { id } = instance;
@@ -129,7 +133,7 @@ export function endStopping(instance: InstanceObservation, within: number, now: 
     : [];
 }
 
-/** More, fewer, or other instances. */
+/** Returns the steps that add, remove or replace instances. */
 function changes(situation: Situation): InstanceStep[] {
   const { wanted, instances } = situation;
   const staying = instances.filter((i) => i.state !== 'leaving' && i.state !== 'stopping');
@@ -142,7 +146,7 @@ function changes(situation: Situation): InstanceStep[] {
   ];
 }
 
-/** Dead instances of the wanted template are started again under their id, after a delay that grows. */
+/** Restarts dead instances of the desired revision under their old id, with backoff. */
 function revivals({ wanted, now }: Situation, current: readonly InstanceObservation[]): InstanceStep[] {
   const keep = byValue(current).slice(0, wanted.count);
   return keep
@@ -176,7 +180,7 @@ function additions(
   ];
 }
 
-/** One that did not get ready is started again under its own id, so that its failures are counted. */
+/** An instance that never became ready is restarted under its own id, so that its failures are counted. */
 function comesBack({ state, failed, hung, template }: InstanceObservation, wanted: RolloutWanted): boolean {
   return state === 'stopping' && failed && !hung && template === wanted.template;
 }
@@ -197,14 +201,17 @@ function departures(
     (reason: string) =>
     (i: InstanceObservation): InstanceStep => {
       if (i.state === 'dead') return { kind: 'forget-instance', id: i.id };
-      // Nobody is with an instance that was never ready.
+      // An instance that was never ready has no users to drain.
       if (i.state === 'starting') return { kind: 'stop-instance', id: i.id, reason, failure: false };
       return { kind: 'retire-instance', id: i.id, leaveBy: now + wanted.leaveWithin, reason };
     };
   return [...surplus.map(go('scaled down')), ...replaced.map(go('outdated'))];
 }
 
-/** Those most worth keeping first: ready before others, then those with the most users, as far as that is known, then by age. */
+/**
+ * Sorts the instances most worth keeping first: by state, then by their number of users if it is known, then by
+ * ordinal.
+ */
 function byValue(instances: readonly InstanceObservation[]): InstanceObservation[] {
   const rank = { ready: 0, unready: 1, starting: 2, leaving: 3, stopping: 3, dead: 4 };
   const users = (one: InstanceObservation): number => one.users ?? 0;

@@ -1,7 +1,7 @@
 /**
- * Makes a state folder the application's own before anything is done with what it says. One that was copied from
- * another application's speaks of that one's processes, ports and users: nothing of theirs is touched, and nothing
- * is shared. The caller holds the folder's lock.
+ * Claims a state folder for this application before anything in it is trusted. A folder that was copied from another
+ * application describes that application's processes, ports and users, none of which may be touched or shared. The
+ * caller must hold the folder's lock.
  */
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
@@ -18,7 +18,7 @@ import type { StateFolder } from './state-folder.ts';
 export async function claimStateFolder(state: StateFolder): Promise<void> {
   const living = await livingRecords(state);
   const others = living.filter(({ whose }) => whose !== 'here');
-  // A file system that numbers its folders anew is no reason to let go of what runs here.
+  // Processes that run from this folder prove that it is not a copy, even if the file system has renumbered its inodes.
   const isOthers = living.length === others.length && (others.length > 0 || (await isCopy(state)));
   if (isOthers && (others.length > 0 || (await hasOriginal(state)))) await dropOrigins(state);
   if (isOthers) await separate(state);
@@ -27,14 +27,20 @@ export async function claimStateFolder(state: StateFolder): Promise<void> {
   await noteIdentity(state);
 }
 
-/** Whether the folder that this one was copied from is still on this machine. Otherwise the copy may be its successor. */
+/**
+ * Returns whether the folder that this one was copied from still exists on this machine. If not, the copy may be its
+ * successor.
+ */
 async function hasOriginal(state: StateFolder): Promise<boolean> {
   const { root, sockets = state.sockets } = (await notedIdentity(state)) ?? {};
   const original = root ?? sockets;
   return ![state.root, state.sockets].includes(original) && existsSync(original);
 }
 
-/** Both installations have the ledger's key, so under the same origins they would sign two histories of each log. */
+/**
+ * Deletes the copy's ledger checkpoints. Both installations have the signing key, so with the same log origins they
+ * would sign two histories of each log.
+ */
 async function dropOrigins(state: StateFolder): Promise<void> {
   const { checkpoints } = ledgerFiles(state);
   if (!existsSync(checkpoints)) return;
@@ -42,7 +48,10 @@ async function dropOrigins(state: StateFolder): Promise<void> {
   await store.replace([...(await store.load())].map(([log, before]) => ({ log, before, after: undefined })));
 }
 
-/** After a move: sockets in a short folder have stayed where they were, and others may need one now. */
+/**
+ * Moves or links the sockets after the folder has moved. Sockets in a short temporary folder stayed behind, and the new
+ * path may be too long for those inside.
+ */
 async function bringSockets(state: StateFolder): Promise<void> {
   const inside = join(state.root, 'run');
   const noted = (await notedIdentity(state))?.sockets ?? state.sockets;
@@ -55,14 +64,14 @@ async function bringSockets(state: StateFolder): Promise<void> {
       await symlink(join(from, name), join(state.sockets, name));
     }
   } catch (error) {
-    // Nothing has run since the machine was started.
+    // The sockets are missing if nothing has run since the machine booted.
     if (!isMissing(error)) throw error;
   }
 }
 
 /**
- * Takes from a copy what is the other folder's: records of its processes, its ports, the owners of its users, and the
- * passwords by which its processes know each other. The data and the values that the services keep stay.
+ * Removes from a copy what belongs to the original: process records, ports, owner tables, and the passwords and tokens
+ * that its processes use with each other. The data and the services' generated values stay.
  */
 async function separate(state: StateFolder): Promise<void> {
   const services = await readdir(state.generated);
@@ -71,6 +80,6 @@ async function separate(state: StateFolder): Promise<void> {
   for (const path of [...tokens, passwords, state.ports, state.routing, state.processes])
     await rm(path, { recursive: true, force: true });
   for (const folder of [state.routing, state.processes]) await mkdir(folder, { mode: 0o700 });
-  // While the original runs, its record may be copied later than its data.
+  // If the original was running, its data record may have been copied later than its data.
   if (existsSync(state.databaseRecord)) await writeJson(state.databaseRecord, EXISTED);
 }

@@ -1,6 +1,7 @@
 /**
- * Keeps what the members share out of the first member's folder, so that one lost disk is one lost member. The places of state
- * version 1 stay as symbolic links, for agents of that release that still run and for users' scripts. The caller holds the lock.
+ * Keeps the state that members share outside the first member's folder, so that losing one disk loses only one member.
+ * The paths of state version 1 remain as symbolic links, for agents of that release that are still running and for
+ * users' scripts. The caller must hold the lock.
  */
 import {
   existsSync,
@@ -20,7 +21,7 @@ import { writeFileSafely } from '../../base/files.ts';
 import { formerPlaces, identityFile, type StateFolder } from './state-folder.ts';
 import { STATE_VERSION, stateVersion, writeStateVersion } from './state-version.ts';
 
-/** One directory, at its place of version 1 and at its place now. */
+/** A directory's path in state version 1, and its current path. */
 interface Move {
   readonly former: string;
   readonly place: string;
@@ -35,15 +36,15 @@ function movesOf(state: StateFolder): { lease: Move; members: Move } {
 }
 
 /**
- * Brings a folder of version 1 to this version. Every step can be repeated and the version is written last, so the next controller
- * finishes an interrupted migration.
- * @param isIdle no agent runs
+ * Migrates a folder from state version 1. Every step is idempotent and the version is written last, so the next
+ * controller finishes an interrupted migration.
+ * @param isIdle true if no agent is running
  */
 export async function migrateLayout(state: StateFolder, isIdle: boolean): Promise<void> {
   const { lease, members } = movesOf(state);
   if (stateVersion(state.root) !== STATE_VERSION) {
     for (const one of [lease, members]) move(one);
-    // Agents of version 1 go on writing their identity at its former place, where the new agents have to find it.
+    // Version 1 agents keep writing their identity file at the old path, so new agents need a link to it.
     for (const name of readdirSync(state.database).filter((name) => name.endsWith('.identity'))) {
       const place = identityFile(state, basename(name, '.identity'));
       const former = join(state.database, name);
@@ -55,19 +56,22 @@ export async function migrateLayout(state: StateFolder, isIdle: boolean): Promis
   if (existsSync(copyOf(lease)) && !isThere(lease.place)) renameSync(copyOf(lease), lease.place);
 }
 
-/** Restores the folders and links of several servers, which go when the first member's folder is emptied or replaced. */
+/** Recreates the shared folders and links, which disappear when the first member's folder is emptied or replaced. */
 export function keepLayout(state: StateFolder): void {
   makeFolder(state.database);
   for (const one of Object.values(movesOf(state))) {
     if (staysBehind(one)) continue;
-    // A link that leads nowhere led into the folder that was emptied.
+    // A dangling link pointed into the folder that was emptied.
     if (!existsSync(one.place)) rmSync(one.place, { force: true });
     makeFolder(one.place);
     linkFormer(one);
   }
 }
 
-/** Call it while the member has no agent. Agents of version 1 find the identity of its next server at the former place. */
+/**
+ * Moves a member's identity file while it has no agent. A link remains, so that version 1 agents find the identity of
+ * its next server.
+ */
 export function moveIdentity(state: StateFolder, id: string): void {
   const [former, place] = [join(state.database, `${id}.identity`), identityFile(state, id)];
   if (isLink(place) && existsSync(place)) renameSync(former, place);
@@ -76,36 +80,36 @@ export function moveIdentity(state: StateFolder, id: string): void {
   link(former, place);
 }
 
-/** For a server that goes on alone. */
+/** Deletes the lease, for a change to a single server. */
 export function removeLease(state: StateFolder): void {
   const { lease } = movesOf(state);
   for (const path of [lease.former, copyOf(lease), lease.place])
     rmSync(path, { recursive: true, force: true });
 }
 
-/** Synchronous, so that running agents miss the directory for microseconds only. */
+/** This is synchronous, so that running agents miss the directory for only microseconds. */
 function move({ former, place }: Move): void {
   if (!existsSync(former) || isThere(place)) return;
-  // The user has put it on another disk.
+  // The user has linked it to another disk.
   if (isLink(former)) return symlinkSync(realpathSync(former), place);
   try {
     renameSync(former, place);
   } catch (error) {
     if (!hasCode(error, 'EXDEV', 'EBUSY')) throw error;
-    // A directory that is in use can't move to another file system, and the members' data may not fit there at all.
+    // A directory that is in use cannot move to another file system, and the members' data may not fit there anyway.
     return link(place, former);
   }
   linkFormer({ former, place });
 }
 
-/** The directory could not be moved, and its new place is a link to it. */
+/** Returns whether the directory could not be moved, so that its new path is a link to the old one. */
 function staysBehind({ former, place }: Move): boolean {
   return isLink(place) && !isLink(former) && isSame(former, place);
 }
 
-/** The new place wins over whatever is at the former one, which is set aside and never deleted. */
+/** Links the old path to the new one. Anything at the old path is set aside, never deleted. */
 function linkFormer({ former, place }: Move): void {
-  // An agent of version 1 makes the lease folder at each read, and may be faster than the link.
+  // A version 1 agent recreates the lease folder at each read, and may do so before the link exists.
   while (!isSame(former, place)) {
     try {
       return link(former, place);
@@ -126,7 +130,10 @@ function setAside(path: string): void {
   }
 }
 
-/** Removes the link once the copy is complete, so a copy without a link beside it can be moved into place, also after a crash. */
+/**
+ * Removes the link only when the copy is complete. A copy without a link can therefore be moved into place, even after
+ * a crash.
+ */
 async function copyLease(lease: Move): Promise<void> {
   const [{ former, place }, copy] = [lease, copyOf(lease)];
   rmSync(copy, { recursive: true, force: true });
@@ -140,13 +147,13 @@ function copyOf({ place }: Move): string {
   return `${place}.copy`;
 }
 
-/** Relative, so that it holds in a copy and after a move. The folder of the link may itself be a link to another disk. */
+/** The link is relative, so that it survives copying and moving. Its own folder may be a link to another disk. */
 function link(path: string, target: string): void {
   const real = join(realpathSync(dirname(target)), basename(target));
   symlinkSync(relative(realpathSync(dirname(path)), real), path);
 }
 
-/** Not recursive: a state folder that was removed must not come back. */
+/** This is not recursive, because a deleted state folder must not be recreated. */
 function makeFolder(path: string): void {
   try {
     mkdirSync(path, { mode: 0o700 });

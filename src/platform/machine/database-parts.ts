@@ -1,10 +1,10 @@
 import type { ProcessTable } from './process-table.ts';
 import type { StateFolder } from './state-folder.ts';
 
-/** What whoever looks after the database on a machine works with. */
+/** The dependencies of the classes that supervise the database and the ledger on a machine. */
 export interface DatabaseParts {
   readonly table: ProcessTable;
   readonly state: StateFolder;
-  /** Where programs are looked for, as in PATH. */
+  /** The search path for programs, in the format of PATH. */
   readonly searchPath: string;
 }

@@ -1,8 +1,8 @@
-/** The variables by which a process finds the database: the URL, and its parts for programs that want those. Pure. */
+/** Splits `DATABASE_URL` into separate variables for programs that expect them. Pure. */
 import { defined } from '../../base/defined.ts';
 import { parseConnectionUrl } from '../../database/connection-url.ts';
 
-/** The parts alone. A file may set variables of these names to something else. */
+/** Returns the parts without the URL itself. The file's `env` may override them. */
 export function databaseParts(url: string | undefined): Record<string, string> {
   if (url === undefined) return {};
   const { host, port, user, password, database } = parseConnectionUrl(url);

@@ -1,4 +1,4 @@
-/** The environment of each service's instances: what the file says, resolved, and what Holdfast gives. */
+/** Resolves the values of a service's `env`, and provides the base environment of all instances. */
 import { delimiter, dirname, join } from 'node:path';
 import { readFile } from 'node:fs/promises';
 import { errorCode, UserError } from '../../base/errors.ts';
@@ -11,16 +11,19 @@ export interface Surroundings {
   readonly state: StateFolder;
   /** The folder of `holdfast.yaml`. */
   readonly folder: string;
-  /** The environment that `up` was called in. */
+  /** The environment in which `up` was run. */
   readonly shell: Readonly<Record<string, string | undefined>>;
 }
 
-/** Linux takes 128 KiB for a variable with its name (MAX_ARG_STRLEN); bytes. */
+/** The longest value, in bytes. Linux limits a variable including its name to 128 KiB (MAX_ARG_STRLEN). */
 const LONGEST_VALUE = 120_000;
 
 type Environment = Readonly<Record<string, string>>;
 
-/** What a service's `env` comes to. @throws UserError for a value that can't be had. */
+/**
+ * Resolves a service's `env`.
+ * @throws UserError for a value that is not available
+ */
 export async function resolveEnvironment(
   app: App,
   service: Service,
@@ -33,7 +36,7 @@ export async function resolveEnvironment(
   return Object.fromEntries(await Promise.all(entries));
 }
 
-/** What the system does not take as a variable's value is refused without showing it. */
+/** Rejects a value that the operating system would not accept, without printing it. */
 function environmentValue(value: string, service: string, name: string): string {
   const where = `services.${service}.env.${name}`;
   if (value.includes('\0'))
@@ -65,7 +68,7 @@ async function resolveValue(source: ValueSource, place: Place): Promise<string> 
   return resolveSource(source, where, place.around);
 }
 
-/** A value that depends on no service. `where` names the place in the file for errors. */
+/** Resolves a value that does not depend on a service. `where` is its key in the file, for error messages. */
 export async function resolveSource(
   source: Exclude<ValueSource, { kind: 'generate' | 'service' }>,
   where: string,
@@ -99,10 +102,10 @@ async function fileValue(path: string, where: string): Promise<string> {
 }
 
 /**
- * The shell's variables that every instance gets: enough to run programs, and nothing that might be a
- * secret of the user's session. Local programs (`node_modules/.bin` here and above) are found first.
- * What runs on Node compiles its code once, not at every start: that is half of the processor's time for a
- * start, of which those who serve meanwhile have the more.
+ * Returns the variables that every instance inherits from the shell: enough to run programs, and nothing that could be
+ * a secret of the user's session. `node_modules/.bin` in this folder and its parents comes first in PATH. Node.js
+ * programs get a compile cache, which halves the CPU time of a start and leaves more for the instances that are
+ * serving.
  */
 export function baseEnvironment({ state, folder, shell }: Surroundings): Environment {
   const passed = [

@@ -1,15 +1,21 @@
-/** A server of the user's own, as the file names it. */
+/** Resolves the URLs of an external database. */
 import { UserError } from '../../base/errors.ts';
 import type { ExternalDatabase, ValueSource } from '../../app/model.ts';
 import { separateUrls } from '../../database/connection-url.ts';
 import { resolveSource, type Surroundings } from './environment.ts';
 
-/** Its URL, which holds a password. @throws UserError when it can't be had */
+/**
+ * Returns the URL, which contains a password.
+ * @throws UserError when it is not available
+ */
 export function externalUrl({ url }: ExternalDatabase, around: Surroundings): Promise<string> {
   return resolve(url, 'database.url', around);
 }
 
-/** The URLs of its replicas, as far as the file names any. @throws UserError when they can't be had or read */
+/**
+ * Returns the URLs of the replicas that the file lists.
+ * @throws UserError when they are unavailable or invalid
+ */
 export async function replicaUrlsOf(
   { replicas }: ExternalDatabase,
   around: Surroundings,

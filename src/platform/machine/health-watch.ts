@@ -1,32 +1,32 @@
 /**
- * Watches one instance's readiness and liveness. Asks often until it is ready for the first time, then
- * every other second. One failed answer is no verdict: only several in a row change what is reported.
+ * Probes one instance's readiness and liveness: often until it is first ready, then every two seconds. A single failure
+ * changes nothing; only consecutive failures do.
  */
 import type { Health } from '../../app/model.ts';
 import { sleep } from '../../base/sleep.ts';
 import { probe } from './probe.ts';
 
 export interface HealthReport {
-  /** Undefined until the first answer. */
+  /** Undefined until the first probe has finished. */
   readonly ready?: boolean;
   readonly hung: boolean;
-  /** When `ready` last changed; ms since the epoch. */
+  /** When `ready` last changed, in ms since the epoch. */
   readonly since: number;
-  /** What the last failed probe said. */
+  /** The result of the last failed probe. */
   readonly problem?: string;
 }
 
-/** Pauses in ms between questions. */
+/** The intervals between probes, in ms. */
 export interface Pace {
-  /** Until it is ready for the first time. */
+  /** The readiness interval until the instance is first ready. */
   readonly starting: number;
   readonly ready: number;
-  /** For the liveness of an instance that is ready. */
+  /** The liveness interval while the instance is ready. */
   readonly live: number;
 }
 
 const PACE: Pace = { starting: 50, ready: 2_000, live: 10_000 };
-/** Failures in a row after which a ready instance counts as unready, and a live one as hung. */
+/** The numbers of consecutive failures after which an instance counts as unready or hung. */
 const UNREADY_AFTER = 2;
 const HUNG_AFTER = 3;
 
@@ -40,7 +40,7 @@ export class HealthWatch {
   #wasReady = false;
   #readyMisses = 0;
   #liveMisses = 0;
-  /** When the liveness path was asked last; ms since the epoch. */
+  /** When the liveness path was last probed, in ms since the epoch. */
   #askedForLife = 0;
 
   constructor(
@@ -60,7 +60,7 @@ export class HealthWatch {
     return this.#report;
   }
 
-  /** From now on the instance is asked so: the file may have changed. */
+  /** Updates the probe settings, which change when the file does. */
   askBy(health: Health): void {
     if (health.live === undefined) this.#liveMisses = 0;
     this.#health = health;
@@ -88,7 +88,10 @@ export class HealthWatch {
     this.#conclude(unready ?? dead);
   }
 
-  /** What answers its readiness path is most likely alive: then it is asked seldom, otherwise each time. */
+  /**
+   * An instance that passes its readiness probe is almost certainly alive, so its liveness is probed rarely. Otherwise
+   * it is probed every time.
+   */
   #asksForLife(unready: string | undefined): boolean {
     const due = Date.now() - this.#askedForLife >= this.#pace.live;
     return due || unready !== undefined || this.#liveMisses > 0;

@@ -4,7 +4,7 @@ import type { InstanceObservation, InstanceState } from '../observation.ts';
 import type { HealthReport } from './health-watch.ts';
 import type { ProcessRecord } from './process-record.ts';
 
-/** What is known of an instance from its record and its health. Pure. */
+/** Converts a process record and a health report into an instance observation. Pure. */
 export function observeInstance(
   record: ProcessRecord,
   health: HealthReport | undefined,

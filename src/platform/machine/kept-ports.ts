@@ -1,4 +1,4 @@
-/** Ports that an application keeps over its lives, so that what was written down of them stays true. */
+/** Remembers an application's ports across restarts, so that addresses that were written down stay valid. */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { isFree, choosePort } from './ports.ts';
@@ -6,7 +6,7 @@ import { readIfThere, writeJson } from '../../base/files.ts';
 
 const kept = z.record(z.string(), z.number());
 
-/** By the name of what listens there. */
+/** Returns the saved ports, by the name of the listener. */
 export async function keptPorts(file: string): Promise<Record<string, number>> {
   return kept.parse(JSON.parse((await readIfThere(file)) ?? '{}'));
 }
@@ -15,13 +15,15 @@ export class KeptPorts {
   readonly #file: string;
   readonly #scope: string;
 
-  /** @param scope spreads the ports of different applications. */
+  /** @param scope spreads different applications over the port range */
   constructor(file: string, scope: string) {
     this.#file = file;
     this.#scope = scope;
   }
 
-  /** The port kept under `name`, or another free one, kept from now on, when somebody else has it. */
+  /**
+   * Returns the port saved under `name`. If there is none or another program has it, a free port is chosen and saved.
+   */
   async port(name: string, host: string): Promise<number> {
     const ports = await keptPorts(this.#file);
     const known = ports[name];

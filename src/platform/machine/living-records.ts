@@ -1,4 +1,7 @@
-/** The recorded processes that run, and whose they are: records are copied along with their folder. Only looks. */
+/**
+ * Finds the recorded processes that are running, and which state folder each belongs to, since records are copied with
+ * their folder. It changes nothing.
+ */
 import { findMarked, isAlive } from '../../base/process-identity.ts';
 import { isMissing } from '../../base/files.ts';
 import { readRecords, type ProcessRecord } from './process-record.ts';
@@ -18,12 +21,13 @@ export async function livingRecords(state: StateFolder): Promise<LivingRecord[]>
     throw error;
   });
   const living = records.flatMap((record) => {
-    // Without an identity: the controller was killed before it could note what it had just started.
+    // A record has no identity if the controller was killed right after it started the process.
     const found = record.identity ?? findMarked(record.mark).find(({ leads }) => leads);
     return found !== undefined && isAlive(found) ? [{ record, pid: found.pid }] : [];
   });
   const seen = living.map((one) => ({ ...one, whose: whoseProcess(one.pid, state, true) }));
-  // One that hides where it stands is whose the others are, or else whose the folder is.
+  // A process whose paths are hidden is assumed to belong with the others or, if there are none, with the folder's
+  // origin.
   const known = seen.find(({ whose }) => whose !== 'unknown')?.whose;
   const hidden = known ?? ((await isCopy(state)) ? 'elsewhere' : 'here');
   return seen.map((one) => ({ ...one, whose: one.whose === 'unknown' ? hidden : one.whose }));

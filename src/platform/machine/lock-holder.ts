@@ -1,17 +1,20 @@
-/** Finds the controller by its lock, which works for every release and also in the foreground. From proc(5). */
+/**
+ * Finds the controller through its lock, which works for every release and for a controller in the foreground. See
+ * proc(5).
+ */
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { identify, type ProcessIdentity } from '../../base/process-identity.ts';
 
-/** A process as it was started. */
+/** A process with the command line and environment that it was started with. */
 export interface StartedProcess extends ProcessIdentity {
   readonly command: readonly string[];
   /** May contain secrets. */
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** The process that holds the flock(2) on a file. One that only has the file open does not count. */
+/** Returns the process that holds the flock(2) on a file. Merely having the file open does not count. */
 export function holderOf(file: string): StartedProcess | undefined {
-  // The kernel names it without links.
+  // The kernel reports the path with symbolic links resolved.
   const real = realpathSync(file);
   const pid = readdirSync('/proc').find((name) => /^\d+$/.test(name) && holds(name, real));
   const identity = pid === undefined ? undefined : identify(Number(pid));
@@ -20,7 +23,7 @@ export function holderOf(file: string): StartedProcess | undefined {
   );
 }
 
-/** The environment that a process was started with; empty once it has exited. */
+/** Returns the environment that a process was started with, or an empty one if it has exited. */
 export function environmentOf(pid: number): Record<string, string> {
   const pairs = entriesOf(pid, 'environ').flatMap((entry): [string, string][] => {
     const at = entry.indexOf('=');
@@ -42,7 +45,7 @@ function entriesOf(pid: number, file: string): string[] {
   return unlessGone(() => readFileSync(`/proc/${pid}/${file}`, 'utf8').split('\0').slice(0, -1)) ?? [];
 }
 
-/** Processes exit and files are closed at any moment, and those of other users can't be read. */
+/** Processes exit and close files at any moment, and those of other users cannot be read. */
 function unlessGone<Result>(read: () => Result): Result | undefined {
   try {
     return read();

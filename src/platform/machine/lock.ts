@@ -1,23 +1,23 @@
-/** One controller an application, told by a lock that ends with its process. */
+/** The lock that allows one controller for each application. The kernel releases it when its process exits. */
 import { readlink } from 'node:fs/promises';
 import { lockFile } from '../../base/file-lock.ts';
 
 export interface Lock {
-  /** Where the locked file is now, after moves of its folder; undefined once it has been removed. */
+  /** Returns the current path of the locked file, which follows moves of its folder, or undefined if it was deleted. */
   path(): Promise<string | undefined>;
   release(): Promise<void>;
 }
 
 /**
- * Takes the lock, or says undefined when another process has it. `searchPath`, as in PATH, is where
- * flock(1) is looked for. @throws UserError when it is not installed
+ * Takes the lock, or returns undefined if another process holds it. flock(1) is looked up in `searchPath`.
+ * @throws UserError when flock is not installed
  */
 export async function tryLock(path: string, searchPath: string): Promise<Lock | undefined> {
   const file = await lockFile({ path, searchPath, waitSeconds: 0 });
   if (file === undefined) return undefined;
   return {
     async path() {
-      // The kernel follows an open file, and says so (proc(5)).
+      // The kernel tracks the path of an open file (proc(5)).
       const path = await readlink(`/proc/self/fd/${file.fd}`);
       return path.endsWith(' (deleted)') ? undefined : path;
     },

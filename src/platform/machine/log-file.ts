@@ -1,24 +1,24 @@
 /**
- * The output of processes. They write into their file themselves, so it survives the controller; the
- * controller bounds it by moving what is there into one older file and cutting the file to nothing.
- * Since it is opened for appending, its process then goes on at the start.
+ * Log files. Each process writes to its own file, so logging survives the controller. The controller rotates a log by
+ * copying its content to one older file and truncating it. The file is opened in append mode, so the process then
+ * continues at the start.
  */
 import { open, rename, rm, stat, truncate, type FileHandle } from 'node:fs/promises';
 import { isMissing } from '../../base/files.ts';
 
-/** Opens a process's log for appending; readable by its owner only. */
+/** Opens a log for appending. Only its owner can read it. */
 export async function openLog(path: string): Promise<FileHandle> {
   return open(path, 'a', 0o600);
 }
 
-/** The older part of a log. */
+/** Returns the path of a log's rotated file. */
 export function olderLog(path: string): string {
   return `${path}.1`;
 }
 
 /**
- * Keeps a log at about `size` bytes, with as much again in the older file. What is written between the
- * copy and the cut is lost; that is the price for the process owning its file.
+ * Keeps a log at about `size` bytes, with as much again in the rotated file. Output written between the copy and the
+ * truncation is lost, which is the price of letting the process own its file.
  */
 export async function boundLog(path: string, size: number): Promise<void> {
   const length = await sizeOf(path);
@@ -27,7 +27,7 @@ export async function boundLog(path: string, size: number): Promise<void> {
   try {
     await copyEnd(path, next, { length, bytes: size });
   } catch (error) {
-    // On a full disk the bound matters more than what is in the log.
+    // On a full disk, freeing space matters more than the log's content.
     await rm(next, { force: true });
     await truncate(path, 0);
     throw error;
@@ -36,7 +36,7 @@ export async function boundLog(path: string, size: number): Promise<void> {
   await rename(next, olderLog(path));
 }
 
-/** Bytes of a file; 0 when there is none. */
+/** Returns a file's size in bytes, or 0 if it does not exist. */
 export async function sizeOf(path: string): Promise<number> {
   try {
     return (await stat(path)).size;
@@ -46,12 +46,12 @@ export async function sizeOf(path: string): Promise<number> {
   }
 }
 
-/** The last bytes of a log, without a line of which there is only a part. */
+/** Returns the end of a log, without a partial first line. */
 export async function lastText(path: string, bytes: number): Promise<string> {
   const file = await open(path, 'r');
   try {
     const { size } = await file.stat();
-    // With the line end before them.
+    // One more byte is read, which may be the preceding line break.
     const from = Math.max(0, size - Math.max(0, bytes) - 1);
     const { buffer, bytesRead } = await file.read(Buffer.alloc(size - from), 0, size - from, from);
     const text = buffer.toString('utf8', 0, bytesRead);
@@ -80,10 +80,10 @@ async function copyEnd(
   }
 }
 
-/** How often logs are looked at; ms. */
+/** The interval between size checks, in ms. */
 const BOUND_INTERVAL = 1_000;
 
-/** Bounds the logs again and again, until the timer is cleared. A failure is tried again and ends nothing. */
+/** Rotates the logs periodically until the timer is cleared. A failure is ignored and retried at the next interval. */
 export function keepLogsBounded(
   files: () => readonly string[],
   size: () => number | undefined,

@@ -1,4 +1,6 @@
-/** The certificate of the router's HTTPS on this machine: files of a secret that the user puts there and renews. */
+/**
+ * The router's TLS certificate on a machine. It is read from the files of a secret that the user provides and renews.
+ */
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
 import type { App } from '../../app/model.ts';
@@ -13,7 +15,10 @@ import type { RouterObservation } from '../observation.ts';
 import { userSecret } from './secret-store.ts';
 import type { StateFolder } from './state-folder.ts';
 
-/** As the files are now; undefined without HTTPS. @throws UserError when they are missing or do not fit */
+/**
+ * Reads the current files, or returns undefined if HTTPS is off.
+ * @throws UserError when they are missing or do not match
+ */
 export async function machineCertificate(
   state: StateFolder,
   { router: { tls } }: App,
@@ -24,7 +29,7 @@ export async function machineCertificate(
   return readCertificate(chain, key, `the secret "${tls.secret}"`);
 }
 
-/** Compares the files with the certificate that HAProxy has. A certificate that can't be used is never reported as new. */
+/** Compares the files with the certificate that HAProxy has. An unusable certificate is never reported as new. */
 export async function observeCertificate(
   state: StateFolder,
   app: App,

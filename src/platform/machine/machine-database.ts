@@ -1,6 +1,6 @@
 /**
- * The application's database on this machine: a mariadbd of its own in `.holdfast/database`, or a server
- * that the user has elsewhere, which is only asked whether it answers.
+ * The application's database on a machine. It is either managed, with its data in `.holdfast/database`, or external, in
+ * which case it is only probed.
  */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -32,18 +32,18 @@ import { DATABASE } from './process-record.ts';
 import type { StateFolder } from './state-folder.ts';
 import { endedUnheard, takenPort } from './taken-port.ts';
 
-/** The database of a prepared application. Holds passwords. */
+/** The database of a resolved application. It contains passwords. */
 export type PreparedDatabase =
   | { readonly topology: 'none' }
   | { readonly topology: 'external'; readonly url: string; readonly address: string }
   | ({ readonly topology: 'single' } & WantedServer)
   | PreparedMembers;
 
-/** Where a server of the application's own listens. */
+/** The address on which a managed server listens. */
 const HOST = '127.0.0.1';
-/** How long one answer of a server elsewhere may take; ms. */
+/** The timeout for probing an external server, in ms. */
 const PROBE_TIMEOUT = 2_000;
-/** How long a shutdown may take before it is ended by force, after which the redo log restores the data; ms. */
+/** How long a shutdown may take before the server is killed, in ms. The redo log then recovers the data. */
 const SHUTDOWN_TIMEOUT = 60_000;
 
 export class MachineDatabase {
@@ -58,7 +58,10 @@ export class MachineDatabase {
   #elsewhere: ServerWatch | undefined;
   readonly #members: MachineMembers;
 
-  /** @param onAccepted called when the server starts on data that a person has accepted, which may lack migrations */
+  /**
+   * @param onAccepted called when the server starts on restored data that an operator has accepted, which may lack
+   * migrations
+   */
   constructor(parts: DatabaseParts, onChange: () => void, onAccepted: () => void) {
     this.#table = parts.table;
     this.#state = parts.state;
@@ -75,7 +78,7 @@ export class MachineDatabase {
     this.#members = new MachineMembers(parts, onChange, this.#end.signal);
   }
 
-  /** Migrates the state folder, and looks after it from then on. A dry run does not call this. */
+  /** Migrates the state folder and starts maintaining it. A dry run does not call this. */
   async takeControl(): Promise<void> {
     await this.#record.adopt();
     await migrateLayout(this.#state, !this.#members.isRunning);
@@ -84,7 +87,7 @@ export class MachineDatabase {
 
   async #keepUp(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      // What fails here is tried again, and is reported by the next start of a server.
+      // A failure here is retried, and the next server start reports it.
       await this.#upkeep().catch(() => undefined);
       await sleep(GUARD_INTERVAL_MS, signal, { ref: false });
     }
@@ -124,18 +127,18 @@ export class MachineDatabase {
     }
   }
 
-  /** Starts a server; its data folder is made the first time. */
+  /** Starts a server, and initializes its data directory the first time. */
   async start(id: string): Promise<void> {
     const { topology } = this.#prepared;
     if (topology === 'replication' || topology === 'galera') return this.#members.start(id);
-    // One of several goes on alone.
+    // After a change from several servers to one, the others must stop first.
     await this.#members.leaveToFirst(this.#end.signal);
     if (!(await this.#guard.check())) return;
     if (await this.#isOutdated()) await this.#server.stop(SHUTDOWN_TIMEOUT, new AbortController().signal);
     await this.#server.start();
   }
 
-  /** The only server runs with another size of memory than it is to have. */
+  /** Returns whether the single server is running with a buffer pool size other than the desired one. */
   async #isOutdated(): Promise<boolean> {
     const prepared = this.#prepared;
     if (prepared.topology !== 'single' || !this.#table.isRunning(DATABASE)) return false;
@@ -143,10 +146,10 @@ export class MachineDatabase {
     return (memoryIn(options ?? '') ?? prepared.memory) !== prepared.memory;
   }
 
-  /** Ends the servers cleanly; by force after a minute or once `hurry` is aborted. */
+  /** Shuts the servers down cleanly. They are killed after a minute, or once `hurry` is aborted. */
   async stop(hurry: AbortSignal): Promise<void> {
     this.#end.abort();
-    // A record that can't be written only stays behind, which must not keep the application running.
+    // If the data record cannot be written, it merely lags behind. That must not prevent the shutdown.
     if (this.#members.isRunning) await this.#followLease().catch(() => undefined);
     await this.#members.stop(hurry);
     const wasRunning = this.#table.isRunning(DATABASE);
@@ -167,7 +170,8 @@ export class MachineDatabase {
       beforeStart: async () => {
         if ((await this.#record.read())?.isAccepted === true) onAccepted();
         await this.#guard.beforeStart();
-        // Only now: while the data is refused, the members can still go on with their lease.
+        // The lease is only removed after the guard has accepted the data. Until then the members can still resume with
+        // it.
         removeLease(state);
       },
       clock: Date.now,
@@ -193,7 +197,7 @@ export class MachineDatabase {
 
   async #wanted(): Promise<WantedServer> {
     if (this.#prepared.topology === 'single') {
-      // Passwords may change while everything runs.
+      // The passwords are read again, because they can be rotated while everything runs.
       const files = await readAccountFiles(join(this.#state.generated, 'database'));
       return { ...this.#prepared, accounts: renewed(this.#prepared.accounts, files) };
     }
@@ -210,12 +214,12 @@ export class MachineDatabase {
   }
 }
 
-/** The only server, as long as others run in its place. */
+/** Describes a single server that has yet to replace the processes that are running now. */
 function absent(port: number): DatabaseMember {
   return { id: DATABASE, role: 'primary', state: 'absent', address: `${HOST}:${port}` };
 }
 
-/** It outlives the controller, and the next one finds it by its record. */
+/** Returns a server process that outlives the controller. The next controller finds it through its record. */
 function recordedServer(id: string, { table, state, searchPath }: DatabaseParts): ServerProcess {
   return {
     get life() {

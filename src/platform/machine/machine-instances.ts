@@ -1,4 +1,4 @@
-/** The instances of all services as child processes of this machine. */
+/** Runs the instances of all services as processes on this machine. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
@@ -17,7 +17,7 @@ import { whyNotReady } from './why-not-ready.ts';
 import { NO_PORT } from './worker-exit.ts';
 import { WorkerWatch } from './worker-watch.ts';
 
-/** What one instance is started from. */
+/** Everything that is needed to start one instance. */
 export interface InstanceSpec {
   readonly service: string;
   readonly ordinal: number;
@@ -26,9 +26,9 @@ export interface InstanceSpec {
   readonly template: string;
   readonly folder: string;
   readonly output: string;
-  /** It hands sessions over, and gets a port for that. */
+  /** Whether it uses handoff, and so needs a second port. */
   readonly handsOver: boolean;
-  /** It gets no port at all. */
+  /** A worker gets no port. */
   readonly isWorker: boolean;
 }
 
@@ -39,7 +39,7 @@ export class MachineInstances {
   readonly #scope: string;
   readonly #onChange: () => void;
   readonly #watches = new Map<string, { mark: string; watch: HealthWatch | WorkerWatch }>();
-  /** Ports given out whose records are not there yet. */
+  /** Ports that have been chosen but are not in a record yet. */
   readonly #promised = new Set<number>();
 
   constructor(table: ProcessTable, scope: string, onChange: () => void) {
@@ -48,7 +48,7 @@ export class MachineInstances {
     this.#onChange = onChange;
   }
 
-  /** All instances, with the health of those whose service `app` names. */
+  /** Returns all instances. Those of services in `app` include their health. */
   observe(app: App | undefined): InstanceObservation[] {
     const records = this.#table.all().filter((record) => record.service !== undefined);
     const health = new Map(app?.services.map((service) => [service.name, service.health]));
@@ -87,7 +87,7 @@ export class MachineInstances {
     await this.#table.update(id, { leavingSince: undefined, leaveBy: undefined });
   }
 
-  /** Notes that it is to end, before anybody acts on that. */
+  /** Records that the instance is stopping, before anything acts on that. */
   async markStopping(id: string, reason: string, failed = false): Promise<void> {
     const { readyAt } = this.record(id);
     const stopReason = failed && readyAt === undefined ? `${reason}: ${this.#whyNotReady(id)}` : reason;
@@ -103,7 +103,10 @@ export class MachineInstances {
     this.#table.signal(id, 'SIGKILL');
   }
 
-  /** Ends an instance together with the application. @param within ms until it is killed */
+  /**
+   * Stops an instance as part of shutting down the application.
+   * @param within the time in ms until it is killed
+   */
   async end(id: string, within: number, hurry: AbortSignal): Promise<void> {
     if (!this.#table.isRunning(id)) return;
     await this.markStopping(id, 'the application was ended');
@@ -115,7 +118,10 @@ export class MachineInstances {
     await this.#table.forget(id);
   }
 
-  /** The record of an instance. @throws OperationError when there is none. */
+  /**
+   * Returns an instance's record.
+   * @throws OperationError when there is none
+   */
   record(id: string): ProcessRecord {
     const record = this.#table.get(id);
     if (record === undefined) throw new OperationError(`there is no instance ${id}`);
@@ -140,7 +146,7 @@ export class MachineInstances {
     ]);
     const spread = createHash('sha256').update(`${this.#scope}/${id}`).digest().readUInt32BE();
     const port = await choosePort(HOST, reserved, spread);
-    // Another start may have chosen the same one while this one waited.
+    // A concurrent start may have chosen the same port in the meantime.
     if (this.#promised.has(port)) return this.#choosePort(id);
     this.#promised.add(port);
     return port;
@@ -178,7 +184,7 @@ export class MachineInstances {
   }
 }
 
-/** Where an instance's or a part's output is kept. */
+/** Returns the path of the log file of an instance or a component. */
 export function logFile(logs: string, id: string): string {
   return join(logs, `${id}.log`);
 }

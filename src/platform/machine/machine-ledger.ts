@@ -1,4 +1,4 @@
-/** The ledger on this machine: one process, beside the router and the database, which outlives the controller. */
+/** The ledger on a machine. It is a single process that outlives the controller, like the router and the database. */
 import { existsSync } from 'node:fs';
 import { defined } from '../../base/defined.ts';
 import { shortDigest } from '../../base/digest.ts';
@@ -14,7 +14,7 @@ import { LEDGER_HOST, ledgerFiles, type PreparedLedger } from './prepared-ledger
 import { LEDGER } from './process-record.ts';
 import { endedUnheard, takenPort } from './taken-port.ts';
 
-/** How long it may take for an answer, and for its end; ms. */
+/** The timeouts for a probe and for shutdown, in ms. */
 const ANSWER_TIMEOUT = 2_000;
 const STOP_TIMEOUT = 5_000;
 
@@ -23,9 +23,9 @@ export class MachineLedger {
   readonly #onChange: () => void;
   readonly #end = new AbortController();
   #watch: ServerWatch | undefined;
-  /** Which life the watch is about. */
+  /** The run id of the process that is being watched. */
   #watched: string | undefined;
-  /** A log is not what it was: only the user can go on. */
+  /** Whether the ledger has halted because a log was altered. Only the user can resolve that. */
   #isHalted = false;
 
   constructor(parts: DatabaseParts, onChange: () => void) {
@@ -33,11 +33,11 @@ export class MachineLedger {
     this.#onChange = onChange;
   }
 
-  /** @param prepared none for an application without a ledger */
+  /** @param prepared undefined for an application without a ledger */
   observe(prepared: PreparedLedger | undefined): LedgerObservation | undefined {
     const { table } = this.#parts;
     const record = table.get(LEDGER);
-    // The process makes this folder behind its tables.
+    // The process creates this folder after its tables.
     const hasTables = existsSync(ledgerFiles(this.#parts.state).checkpoints);
     if (record === undefined) return prepared && { state: 'absent', hasTables };
     const life = { ...record, exit: `the ledger's process: ${record.exit ?? 'ended'}` };
@@ -86,7 +86,7 @@ export class MachineLedger {
     );
   }
 
-  /** Ends it and forgets it; what it has numbered stays. */
+  /** Stops the process and deletes its record. The ledger's data stays. */
   async stop(hurry?: AbortSignal): Promise<void> {
     await this.#endProcess(hurry);
     await this.#parts.table.forget(LEDGER);
@@ -128,7 +128,7 @@ export class MachineLedger {
   }
 }
 
-/** Whatever it is started from, including Holdfast's code: an upgrade restarts it. */
+/** Returns a revision hash of the settings and of Holdfast's code, so that an upgrade restarts the ledger. */
 function templateOf(prepared: PreparedLedger): string {
   return shortDigest(JSON.stringify([prepared, ownBuild().code]));
 }

@@ -1,4 +1,4 @@
-/** Looks now and then at how much the instances have to do whose number follows that. */
+/** Samples the load of the autoscaled services on a machine. */
 import { availableParallelism } from 'node:os';
 import { defined } from '../../base/defined.ts';
 import type { App, Service } from '../../app/model.ts';
@@ -9,9 +9,9 @@ import type { InstanceObservation, RouterObservation } from '../observation.ts';
 import { readMachine } from '../../base/process-usage.ts';
 
 export interface LoadSources {
-  /** Users that the router keeps at each instance of a service. */
+  /** Returns the number of sticky sessions on each instance of a service. */
   readonly pinsOf: (service: string) => Promise<Readonly<Record<string, number>>>;
-  /** ms of a clock that never goes back. */
+  /** Returns the time in ms on a monotonic clock. */
   readonly now: () => number;
 }
 
@@ -24,7 +24,7 @@ export class MachineLoad {
     this.#looks = new LoadLooks(sources.now);
   }
 
-  /** The newest look; undefined when no number of instances follows the load. */
+  /** Returns the latest sample, or undefined if no service is autoscaled. */
   async observe(
     { services }: App,
     instances: readonly InstanceObservation[],
@@ -34,7 +34,7 @@ export class MachineLoad {
     if (followers.length === 0) return undefined;
     const ready = instances.filter(({ state }) => state === 'ready');
     return this.#looks.newest(async () => {
-      // Without the router nobody has anything to do, which says nothing about the load.
+      // Without the router all instances are idle, which says nothing about demand.
       if (router.state !== 'ready') return undefined;
       try {
         const looked = followers.map((service) => this.#look(service, ready, router));

@@ -1,6 +1,7 @@
 /**
- * A database with several servers on this machine: an agent for each server, which looks after it and decides with the others who is the
- * primary, and a proxy in front of them. All of them outlive the controller, which only starts what is missing.
+ * A database with several servers on a machine. Each server has an agent, which supervises it and elects the primary
+ * with the other agents, and one proxy sits in front. All of them outlive the controller, which only starts those that
+ * are missing or outdated.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,11 +40,11 @@ import {
 import { DATABASE, DATABASE_PROXY } from './process-record.ts';
 import { leaseFolder } from './state-folder.ts';
 
-/** How long an agent may take for an answer, a server for its end, and the first one to take the writes; ms. */
+/** The timeouts for an agent's response, a server's shutdown, and the switchover to the first server, in ms. */
 const ANSWER_TIMEOUT = 1_000;
 const SHUTDOWN_TIMEOUT = 60_000;
 const HAND_OVER_TIMEOUT = 30_000;
-/** A server that has not worked for a shorter time may only be slow; ms. */
+/** A server that has been unready for less than this many ms may only be slow. */
 const BROKEN_AFTER = 10_000;
 const POLL = 20;
 
@@ -54,7 +55,7 @@ export class MachineMembers {
   readonly #client = new MemberClient();
   readonly #watches = new Map<string, ServerWatch>();
   readonly #states = new Map<string, MemberState>();
-  /** When each was last seen to work, or first looked at. */
+  /** When each process was last seen ready, or else first seen. */
   readonly #readyAt = new Map<string, number>();
   #prepared: PreparedMembers | undefined;
 
@@ -72,7 +73,7 @@ export class MachineMembers {
       ...(table.isRunning(DATABASE_PROXY) ? [] : [DATABASE_PROXY]),
       ...(await this.#outdated(prepared, members)),
     ];
-    // While there is no primary, what is wrong with the others is why.
+    // Without a primary, a replica's problem is the likely cause.
     const problem = members.find((member) => member.problem !== undefined)?.problem;
     return {
       ...defined({ problem: members.some(({ role }) => role === 'primary') ? undefined : problem }),
@@ -84,12 +85,15 @@ export class MachineMembers {
     };
   }
 
-  /** Servers that are to copy each other in another way go on as before until all of them are. */
+  /** During a topology change, the servers keep the old topology until all of them want the new one. */
   #isChanging({ topology, members }: PreparedMembers): boolean {
     return members.some(({ id }) => (this.#states.get(id)?.topology ?? topology) !== topology);
   }
 
-  /** The next process to be ended or started anew. Servers that are to be no more go first: those that are started anew don't know them. */
+  /**
+   * Returns the next process to stop or restart. Surplus servers go first, because the restarted ones no longer know
+   * them.
+   */
   async #outdated(prepared: PreparedMembers, members: readonly DatabaseMember[]): Promise<string[]> {
     const { table, state: folder } = this.#parts;
     const wanted = [{ id: DATABASE_PROXY, state: 'ready' }, ...members];
@@ -115,7 +119,10 @@ export class MachineMembers {
     return next === undefined ? [] : [next];
   }
 
-  /** A primary of an earlier version does not tell whom it knows: then whoever has no data is new. */
+  /**
+   * A primary of an earlier version does not report the members that it knows. In that case a member without data
+   * counts as new.
+   */
   #isNew(id: string): boolean {
     const { knows } = [...this.#states.values()].find(({ role }) => role === 'primary') ?? {};
     return !(knows?.includes(id) ?? existsSync(serverPaths(memberFolder(this.#parts.state, id)).data));
@@ -124,7 +131,7 @@ export class MachineMembers {
   async start(id: string): Promise<void> {
     const prepared = this.#prepared;
     if (prepared === undefined || this.#isCurrent(id, prepared)) return;
-    // What runs by itself, or for others, goes on as a member with its data.
+    // A former single server or an outdated agent is stopped, and its data is reused.
     if (this.#parts.table.isRunning(id)) await this.#end(id, this.#signal);
     keepLayout(this.#parts.state);
     if (id === DATABASE_PROXY) return startProxy(this.#parts, prepared);
@@ -133,19 +140,19 @@ export class MachineMembers {
     if (member !== undefined) await startAgent(this.#parts, member, prepared);
   }
 
-  /** The member that has last said that it is the primary, with a server that answers. */
+  /** The member that last reported being the primary with a responding server. */
   get readyPrimary(): string | undefined {
     return [...this.#states].find(([, { role, life }]) => role === 'primary' && life !== undefined)?.[0];
   }
 
-  /** Any part of a database with several servers. */
+  /** Whether any agent or the proxy is running. */
   get isRunning(): boolean {
     return this.#parts.table.all().some(({ id }) => this.#isAgent(id));
   }
 
   /**
-   * Ends all of them, so that the first one can go on alone: it takes the writes before that. @throws OperationError when another
-   * one has the latest data
+   * Switches over to the first server and then stops all members, so that it can continue as a single server.
+   * @throws OperationError when another server has the latest data
    */
   async leaveToFirst(hurry: AbortSignal): Promise<void> {
     if (!this.isRunning) return;
@@ -167,7 +174,7 @@ export class MachineMembers {
       );
   }
 
-  /** Replicas first, so that the primary's last writes are acknowledged. */
+  /** Stops the replicas before the primary, so that the primary's last writes are acknowledged. */
   async stop(hurry: AbortSignal): Promise<void> {
     if (!this.isRunning) return;
     const { table, state } = this.#parts;
@@ -183,8 +190,8 @@ export class MachineMembers {
   }
 
   /**
-   * A standby that has ended would take over at the next start if the lease still named it. It lacks the primary's last heartbeat, so
-   * the primary would then need a new copy of the data. It stays named when the primary does not work.
+   * Removes a stopped standby from the lease, because it would otherwise be promoted at the next start. It lacks the
+   * primary's last heartbeat, so the primary would then need a re-clone. It stays in the lease if the primary is down.
    */
   async #forgetStandby(store: FileLeaseStore): Promise<void> {
     for (;;) {
@@ -229,7 +236,7 @@ export class MachineMembers {
     return watch;
   }
 
-  /** An agent tells how its server is, and what it is. */
+  /** Fetches a server's health and role from its agent. */
   async #ask(id: string): Promise<ServerState | undefined> {
     const member = this.#prepared?.members.find((candidate) => candidate.id === id);
     if (member === undefined || !this.#isAgent(id)) {
@@ -261,7 +268,7 @@ export class MachineMembers {
     return JSON.parse(body) as MemberState;
   }
 
-  /** The agent ends its server. */
+  /** Only the agent is signalled, because it shuts its server down itself. */
   async #end(id: string, hurry: AbortSignal): Promise<void> {
     const { table } = this.#parts;
     table.signalLeader(id, 'SIGTERM');

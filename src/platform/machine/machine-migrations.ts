@@ -1,4 +1,4 @@
-/** Runs the migrator in this process, in the background, and remembers how far it is. */
+/** Runs the migrator in the background of the controller process, and tracks its progress. */
 import { UserError } from '../../base/errors.ts';
 import { needsPerson } from '../../migration/migration-failure.ts';
 import { migrationStatus } from '../../migration/migration-status.ts';
@@ -20,12 +20,12 @@ import {
 } from './migration-command.ts';
 import type { MachinePrepared } from './prepared.ts';
 
-/** Pause after the database could not be asked; ms. */
+/** The delay before a retry when the database was unreachable, in ms. */
 const RETRY_AFTER = 1_000;
 
 type Source = NonNullable<MachinePrepared['migrations']>;
 
-/** What became of a run that ended early. `held`: only the user can go on. */
+/** The outcome of a failed run. `held` means that the user must intervene. */
 interface Failure {
   readonly state: 'held' | 'retry';
   readonly problem: string;
@@ -38,15 +38,15 @@ export class MachineMigrations {
   readonly #onChange: () => void;
   readonly #end = new AbortController();
   #last: MigrationsObservation = { state: 'unknown', applied: 0, pending: 0 };
-  /** Of the set that was brought in last. */
+  /** The contract phase of the set that was applied last. */
   #contract: ContractObservation | undefined;
   #running: Promise<void> | undefined;
-  /** A command that is under way began before the last change of its program, which may bring more. */
+  /** Whether the running command started before the latest change to its program, which may add migrations. */
   #isOutdated = false;
-  /** The desired `migrations.timeout`; ms. */
+  /** The desired `migrations.timeout`, in ms. */
   #timeout: number | undefined;
 
-  /** `shadow` says where what is pending is tried first, `place` where a command runs. */
+  /** `shadow` configures the shadow database for dry runs, and `place` is where a migration command runs. */
   constructor(shadow: ShadowSettings, place: CommandPlace, onChange: () => void) {
     this.#shadow = shadow;
     this.#place = place;
@@ -63,7 +63,7 @@ export class MachineMigrations {
     return { ...this.#last, ...contract };
   }
 
-  /** Lets a set that is held back be tried again, and a command be run again. */
+  /** Allows a held set to be retried, and a command to run again. */
   retry(): void {
     this.#isOutdated = true;
     if (this.#running !== undefined) return;
@@ -74,8 +74,8 @@ export class MachineMigrations {
   }
 
   /**
-   * Begins to apply the set, or what of it comes before its contract, unless a run is under way. `inForce` is what
-   * serves, whose contract may have closed the way to this set.
+   * Starts applying the set or its expand phase, unless a run is in progress. `inForce` is the active application,
+   * whose applied contract may rule out this set.
    */
   run(
     { migrations, migrationCommand }: MachinePrepared,
@@ -86,18 +86,18 @@ export class MachineMigrations {
     else if (migrationCommand !== undefined) this.#begin(() => this.#command(migrationCommand));
   }
 
-  /** Begins to apply what waited until no instance of an older version was left, unless a run is under way. */
+  /** Starts applying the contract migrations, unless a run is in progress. */
   runContract({ migrations }: MachinePrepared): void {
     if (migrations !== undefined) this.#begin(() => this.#applyContract(migrations));
   }
 
-  /** Breaks off a run: the statement under way ends on the server, or is rolled back by it. */
+  /** Aborts a run. The server either finishes the current statement or rolls it back. */
   async close(): Promise<void> {
     this.#end.abort();
     await this.#running;
   }
 
-  /** Also a command that an earlier controller has started. */
+  /** Like `close`, but also stops a command that an earlier controller started. */
   async end(): Promise<void> {
     await this.close();
     await endMigrationCommand(this.#place.table);
@@ -185,19 +185,22 @@ export class MachineMigrations {
     }
   }
 
-  /** How many files are applied and pending, as far as the journal can be asked. */
+  /** Returns the numbers of applied and pending files, if the journal can be read. */
   async #counts({ url, set }: Source): Promise<{ applied: number; pending: number } | undefined> {
     try {
       const { applied, pending } = await migrationStatus({ url, set });
       return { applied, pending };
     } catch {
-      // What went wrong is told already; the counts are an extra.
+      // The failure has already been reported, and the counts are optional.
       return undefined;
     }
   }
 }
 
-/** The database alone tells: `standing`, the last contract of what is in force, may have been applied by anybody. */
+/**
+ * Rejects a set that lacks an applied contract. Only the database can tell, because another process may have applied
+ * `standing`, the active application's last contract.
+ */
 async function requireOpenWay(
   { url, set }: Source,
   standing: string | undefined,

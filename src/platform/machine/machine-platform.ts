@@ -1,4 +1,4 @@
-/** The platform of one machine. It gives each step to the part that carries it out, and collects what the parts observe. */
+/** The machine platform. It dispatches each step to the component that executes it, and combines their observations. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { availableParallelism, tmpdir } from 'node:os';
 import { defined } from '../../base/defined.ts';
@@ -34,7 +34,7 @@ export interface MachinePlace {
   readonly shell: Readonly<Record<string, string | undefined>>;
 }
 
-/** How long an instance may take to end when the file does not name its service; ms. */
+/** The stop timeout for an instance whose service is no longer in the file, in ms. */
 const DEFAULT_STOP = 10_000;
 
 export class MachinePlatform implements Platform<MachinePrepared> {
@@ -81,7 +81,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     this.#load = new MachineLoad({ pinsOf: (service) => this.#router.pinsOf(service), now });
   }
 
-  /** Adopts the processes that run. Call it once, before anything else, with the application's lock held. */
+  /** Adopts the running processes. Call it once, before anything else, while holding the application's lock. */
   async open(): Promise<void> {
     await this.#table.open((pid) => whoseProcess(pid, this.#place.state, false) === 'here');
     await this.#tables.open();
@@ -91,22 +91,22 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     this.#logTimer = keepLogsBounded(files, () => this.#app?.logs.size);
   }
 
-  /** Migrates a state folder of an earlier release. Call it after `open`, before any step is carried out. */
+  /** Migrates a state folder from an earlier release. Call it after `open` and before any step. */
   takeControl(): Promise<void> {
     return this.#database.takeControl();
   }
 
-  /** From now on `from` values come from this shell, where it has them. */
+  /** Merges this environment into the one that `from` values are read from. */
   useShell(shell: Readonly<Record<string, string>>): void {
     this.#shell = { ...this.#shell, ...shell };
   }
 
-  /** As `useShell`, for `work` alone: whatever else is prepared, meanwhile or later, keeps its values. */
+  /** Like `useShell`, but only for `work`. Anything else that is resolved at the same time or later is not affected. */
   tryShell<Result>(shell: Readonly<Record<string, string>>, work: () => Result): Result {
     return this.#triedShell.run({ ...this.#shell, ...shell }, work);
   }
 
-  /** Tries everything again at once that has failed, because the user has corrected something. */
+  /** Retries everything that has failed without waiting for its backoff, because the user has fixed something. */
   async tryAgain(): Promise<void> {
     this.#migrations.retry();
     await this.#table.forgive();
@@ -126,7 +126,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
   async observe(wanted: MachinePrepared, inForce: MachinePrepared | undefined): Promise<Observation> {
     const now = Date.now();
     this.#app = inForce?.app ?? wanted.app;
-    // This is read first. If it shows no hand-over, the answers of the instances are from after the last one.
+    // This is read first. If it shows no handoff, then the instances' responses are newer than the last handoff.
     const handOvers = this.#sessions.activity();
     const seen = this.#instances.observe(this.#app);
     const [instances, router] = await Promise.all([
@@ -219,7 +219,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     return this.#tables.history(service);
   }
 
-  /** The router ends first, so that no request reaches an application that has half ended. The database ends last. */
+  /** The router stops first, so that no request reaches a half-stopped application. The database stops last. */
   async end(progress: (text: string) => void, hurry: AbortSignal): Promise<void> {
     await this.#migrations.end();
     await this.#router.stop(hurry);
@@ -270,7 +270,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     });
   }
 
-  /** The database account of a service that the file no longer names is removed with its last instance. */
+  /** The database account of a service that is no longer in the file is removed with its last instance. */
   async #forget(id: string, apps: readonly App[]): Promise<void> {
     const { service } = this.#table.get(id) ?? {};
     const isUsed =

@@ -1,4 +1,4 @@
-/** The record of the database (data-stamp.ts) in the state folder. */
+/** Stores the database's data record (see data-stamp.ts) in the state folder. */
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { readStampFile, storedData, type DataStamp } from '../../database/data-stamp.ts';
@@ -20,7 +20,10 @@ export class MachineRecord implements RecordStore {
     this.#state = state;
   }
 
-  /** For a single server. Members may have gone on without a controller, so their lease can be ahead of the file. */
+  /**
+   * Reads the record for a single server. Members may have kept running without a controller, so their lease can be
+   * newer than the file.
+   */
   async read(): Promise<DataStamp | undefined> {
     const record = await readStampFile(this.#state.databaseRecord);
     if (record?.isAccepted === true) return record;
@@ -35,7 +38,7 @@ export class MachineRecord implements RecordStore {
     return writeJson(this.#state.databaseRecord, record);
   }
 
-  /** @param primary the member that is ready and takes writes */
+  /** @param primary the member that is ready and accepts writes */
   async followLease(primary: string): Promise<void> {
     const lease = await leaseIn(this.#state);
     if (lease.primary !== primary || lease.state !== 'active') return;
@@ -44,7 +47,10 @@ export class MachineRecord implements RecordStore {
     if (!isDeepStrictEqual(next, record)) await this.write(next);
   }
 
-  /** Call it before the migration: an earlier release kept no record, but its state folder shows whether a database ran. */
+  /**
+   * Call this before the layout migration. Earlier releases kept no record, but their state folder shows whether a
+   * database has run.
+   */
   async adopt(): Promise<void> {
     const state = this.#state;
     if (stateVersion(state.root) === STATE_VERSION || existsSync(state.databaseRecord)) return;
@@ -53,13 +59,13 @@ export class MachineRecord implements RecordStore {
     if (hasRun || (await storedData(state.database)).hasData) await this.write(EXISTED);
   }
 
-  /** A server has a log only once its data directory has been made. */
+  /** A server only has a log once its data directory has been initialized. */
   #traces({ epoch }: Lease): DataStamp | undefined {
     return epoch > 0 || existsSync(logFile(this.#state.logs, DATABASE)) ? EXISTED : undefined;
   }
 }
 
-/** Of the servers that are here, whether they run or not. */
+/** Reads the lease in this state folder, whether or not its servers are running. */
 export async function leaseIn(state: StateFolder): Promise<Lease> {
   const folder = leaseFolder(state);
   return existsSync(folder) ? new FileLeaseStore(folder).read() : NO_LEASE;

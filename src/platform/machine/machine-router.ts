@@ -1,4 +1,4 @@
-/** The HAProxy process of a machine. It runs in `.holdfast/routing`, beside its configuration and maps. */
+/** The HAProxy process on a machine. It runs in `.holdfast/routing`, next to its configuration and maps. */
 import { basename, join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import { sleep } from '../../base/sleep.ts';
@@ -29,9 +29,9 @@ import type { StateFolder } from './state-folder.ts';
 import { endedUnheard, takenPort } from './taken-port.ts';
 import type { TableFiles } from './table-files.ts';
 
-/** Until then it is no news that HAProxy does not answer yet; ms. */
+/** For this many ms after its start, HAProxy not responding is not reported as a problem. */
 const LISTENS_WITHIN = 2_000;
-/** How long HAProxy may take to end; ms. */
+/** HAProxy's shutdown timeout, in ms. */
 const STOP_TIMEOUT = 3_000;
 const POLL = 20;
 
@@ -39,7 +39,7 @@ export interface RouterParts {
   readonly table: ProcessTable;
   readonly tables: TableFiles;
   readonly state: StateFolder;
-  /** Where programs are looked for, as in PATH. */
+  /** The search path for programs, in the format of PATH. */
   readonly searchPath: string;
 }
 
@@ -48,7 +48,7 @@ export class MachineRouter {
   readonly #haproxy: HaproxyRouter;
   readonly #files: RouterFiles;
   readonly #changes: RouterChanges;
-  /** Why the last one that ended did, by its mark. */
+  /** The cached exit reason of the last process, and its run id. */
   #ended: { readonly mark: string; readonly why: string } | undefined;
 
   constructor(parts: RouterParts) {
@@ -105,7 +105,7 @@ export class MachineRouter {
       },
       {
         program: requireProgram('haproxy', this.#parts.searchPath),
-        // From where it stands: so a reload finds it also once the folder has been moved.
+        // The path is relative to the working directory, so that a reload still works after the folder has been moved.
         args: haproxyArguments(basename(this.#files.config)),
         env: { PATH: this.#parts.searchPath },
         cwd: this.#parts.state.routing,
@@ -114,7 +114,7 @@ export class MachineRouter {
     );
   }
 
-  /** Services or routes have changed: HAProxy takes the new file over without losing a connection. */
+  /** Reloads HAProxy after services or routes have changed, without dropping a connection. */
   async reload(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
     const dueSince = performance.now();
     while (!(await this.#changes.mayReload(dueSince))) await sleep(POLL);
@@ -123,7 +123,10 @@ export class MachineRouter {
     await this.#parts.table.update(ROUTER, { structure, port, tlsPort });
   }
 
-  /** Gives the running HAProxy the certificate that the files have now. @throws UserError when it can't be used */
+  /**
+   * Loads the current certificate files into the running HAProxy.
+   * @throws UserError when they are unusable
+   */
   async renewCertificate({ app }: MachinePrepared): Promise<void> {
     const certificate = await machineCertificate(this.#parts.state, app);
     if (certificate !== undefined) await this.#changes.renewCertificate(certificate.pem);
@@ -147,13 +150,13 @@ export class MachineRouter {
     await this.#changes.apply({ kind, service, name: id });
   }
 
-  /** @param reason in a few words, for people */
+  /** @param reason a short description of the change */
   async publish(table: OwnerTable, reason: string): Promise<void> {
     await this.#parts.tables.publish(table, reason);
     await this.follow(table);
   }
 
-  /** Works by a table that is published, from now on or from its start on. */
+  /** Makes HAProxy use a published table, now or from its next start. */
   async follow(table: OwnerTable): Promise<void> {
     await this.#changes.apply({ kind: 'publish', table });
   }
@@ -162,7 +165,7 @@ export class MachineRouter {
     return this.#haproxy.pinOf(service, key);
   }
 
-  /** How many users are pinned, by instance. */
+  /** Returns the number of sticky sessions on each instance. */
   async pinsOf(service: string): Promise<Record<string, number>> {
     const { backends } = await this.#haproxy.observe();
     const counts = (backends[service]?.servers ?? []).map(
@@ -171,13 +174,16 @@ export class MachineRouter {
     return Object.fromEntries(await Promise.all(counts));
   }
 
-  /** Ends HAProxy at once: what is routed ends as well. By force when it does not listen, or in a hurry. */
+  /**
+   * Stops HAProxy without draining, since its backends are stopping too. It is killed if it does not exit in time, or
+   * once `hurry` is aborted.
+   */
   async stop(hurry: AbortSignal): Promise<void> {
     this.#parts.table.signal(ROUTER, 'SIGTERM');
     await this.#parts.table.untilEnded(ROUTER, STOP_TIMEOUT, hurry);
   }
 
-  /** Ports that nobody insists on are chosen anew when somebody else has got them before HAProxy did. */
+  /** An automatically chosen port is chosen again if another program bound it before HAProxy did. */
   async #requireChosenPorts({ app, routerPort, tlsPort }: MachinePrepared): Promise<void> {
     if (!endedUnheard(this.#parts.table.get(ROUTER))) return;
     const { host, port, tls } = app.router;
@@ -199,7 +205,7 @@ export class MachineRouter {
     return why;
   }
 
-  /** What the running HAProxy says of itself. */
+  /** Queries the running HAProxy for its state. */
   async #ask(
     instances: readonly InstanceObservation[],
     now: number,

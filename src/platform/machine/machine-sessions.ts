@@ -1,6 +1,6 @@
 /**
- * The hand-over of sessions on a machine. It asks instances for their state, tells them tables, and moves slots.
- * When two tables are made at the same time, the epoch in the stored files decides which one counts.
+ * Session handoff on a machine. It polls the instances, sends them owner tables, and moves slots. If two tables are
+ * created concurrently, the epoch in the stored files decides which one wins.
  */
 import { defined } from '../../base/defined.ts';
 import { OperationError } from '../../base/errors.ts';
@@ -31,7 +31,7 @@ export class MachineSessions {
   readonly #parts: SessionParts;
   readonly #watch = new SessionWatch();
   readonly #work: HandOverWork;
-  /** By service. Each step of a hand-over needs the token, so it is read only once. */
+  /** The token of each service, cached because every handoff step needs it. */
   readonly #tokens = new Map<string, string>();
 
   constructor(parts: SessionParts) {
@@ -44,7 +44,7 @@ export class MachineSessions {
     });
   }
 
-  /** Adds to each instance what it says of its sessions. */
+  /** Adds each instance's reported session state to its observation. */
   async observe(instances: readonly InstanceObservation[]): Promise<InstanceObservation[]> {
     const listened = await Promise.all(this.#records().map((record) => this.#listened(record)));
     const heard = await this.#watch.listen(listened);
@@ -67,14 +67,17 @@ export class MachineSessions {
     return Object.fromEntries(services.map((service) => [service, this.#work.activity(service)]));
   }
 
-  /** Tells an instance the table in force. @throws OperationError when it does not take it */
+  /**
+   * Sends the active table to an instance.
+   * @throws OperationError when the instance does not accept it
+   */
   async tell(service: string, id: string): Promise<void> {
     const table = this.#parts.tables.get(service);
     const record = this.#parts.table.get(id);
     if (isCopied(table) && record !== undefined) await this.#work.tell(table, addresses(record).url);
   }
 
-  /** Puts a table in force that needs no hand-over. */
+  /** Activates a table that needs no handoff. */
   async publish(table: CopiedTable, reason: string): Promise<void> {
     const { tables } = this.#parts;
     this.#work.interrupt(table.service);
@@ -83,12 +86,13 @@ export class MachineSessions {
       await told();
     } catch (error) {
       const inForce = tables.get(table.service);
-      // A table that a hand-over has made outdated is no failure. A failure would delay the next table, and users may wait for it.
+      // It is not a failure if a handoff has superseded this table. Failing would delay the next table, which users may
+      // be waiting for.
       if (inForce === table || table.epoch > (inForce?.epoch ?? 0)) throw error;
     }
   }
 
-  /** @throws OperationError when nothing was handed over. The next table opens the slots that were frozen for it. */
+  /** @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen */
   async handOver(order: HandOver): Promise<void> {
     const { service, epoch, reason } = order;
     const inForce = this.#parts.tables.get(service);
@@ -101,16 +105,19 @@ export class MachineSessions {
     return ({ table, told }) => this.#parts.tables.publish(table, reason, told.changes);
   }
 
-  /** Tells the instances that the application ends, so that they do not wait for another instance to take their sessions. */
+  /**
+   * Tells the instances that the application is shutting down, so that they do not wait for another instance to take
+   * their sessions.
+   */
   async release(): Promise<void> {
     const tables = Object.values(this.#parts.tables.all()).filter(isCopied);
     const owned = tables.filter(({ members }) => members.length > 0);
-    // If this fails, an instance ends later, when its `stop` time is over.
+    // If this fails, the instances just exit later, when their `stop` time is over.
     const released = owned.map((table) => this.publish(tableOfNobody(table), 'the application ends'));
     await Promise.allSettled(released);
   }
 
-  /** The running instances that hand sessions over. Database processes have a second port too, but no service. */
+  /** Returns the running instances with handoff. Database processes also have a second port, but no service. */
   #records(): ProcessRecord[] {
     return this.#parts.table
       .all()

@@ -1,4 +1,6 @@
-/** The processes of a database with several servers on this machine: what each is started with, and how its record tells that. */
+/**
+ * Starts the agents and the proxy of a database with several servers on a machine, and computes their revision hashes.
+ */
 import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
@@ -21,17 +23,23 @@ export interface PreparedMembers {
   readonly accounts: DatabaseAccounts;
   readonly members: readonly MemberSettings[];
   readonly writesAlone: boolean;
-  /** If the file says it; ms. */
+  /** In ms, if the file sets it. */
   readonly failoverTimeout?: number;
-  /** Where the proxy listens. */
+  /** The proxy's ports. */
   readonly writePort: number;
   readonly readPort: number;
 }
 
 export const HOST = '127.0.0.1';
-/** Marks the record of an agent, by how its servers copy each other. A server that was started without one has to be started anew. */
+/**
+ * The prefix of an agent's revision hash, by topology. A server whose record has neither was started without an agent
+ * and must be restarted.
+ */
 const AGENTS = { replication: 'agent', galera: 'galera' } as const;
-/** Raise it when an upgrade has to restart the proxy, which cuts its connections. Agents are replaced by every upgrade. */
+/**
+ * Increase this when an upgrade must restart the proxy, which drops its connections. Agents are restarted by every
+ * upgrade.
+ */
 const PROXY_REVISION = 2;
 
 export async function startAgent(
@@ -57,7 +65,7 @@ export async function startAgent(
     {
       program: process.execPath,
       args: [ownProgram, 'agent'],
-      // A member's own folder may be removed or replaced while its agent runs.
+      // A member's own folder may be deleted or replaced while its agent runs.
       cwd: state.root,
       output: logFile(state.logs, id),
       env: {
@@ -83,7 +91,7 @@ export async function startAgent(
   );
 }
 
-/** The first one has the data that a single server had. */
+/** The first member uses the folder of a single server, so it inherits that data. */
 export function memberFolder({ database, databaseMembers }: StateFolder, id: string): string {
   return id === DATABASE ? database : join(databaseMembers, id);
 }
@@ -110,15 +118,17 @@ export async function startProxy(parts: DatabaseParts, prepared: PreparedMembers
   );
 }
 
-/** A server that was started without such an agent is no member yet. */
+/** Returns whether a record is that of an agent or the proxy, rather than of a single server. */
 export function isOfAgent({ template = '' }: ProcessRecord): boolean {
   return Object.values(AGENTS).some((kind) => template.startsWith(kind));
 }
 
-/** Identifies what an agent or the proxy is told when it is started. Another one replaces the process. */
+/**
+ * Returns the revision hash of the settings that an agent or the proxy is started with. A change restarts the process.
+ */
 export function templateOf(id: string, prepared: PreparedMembers): string {
   const { topology, members, memory, writesAlone, failoverTimeout } = prepared;
-  // Replicas have ports of a Galera cluster only while they still are one.
+  // Replicas only have Galera ports until they have finished changing topology, so those ports are not hashed.
   const known = members.map(({ group, ...member }) => ({
     ...member,
     ...(topology === 'galera' ? { group } : {}),

@@ -1,4 +1,4 @@
-/** Migrations that a program of the application's own applies, such as that of a framework. */
+/** Runs the application's own migration command, such as a framework's. */
 import { stripVTControlCharacters } from 'node:util';
 import { shortDigest } from '../../base/digest.ts';
 import { UserError } from '../../base/errors.ts';
@@ -15,20 +15,23 @@ import type { ProcessTable } from './process-table.ts';
 import { serviceEnvironment, type Endpoints } from './service-environment.ts';
 import { shellCommand } from './shell-command.ts';
 
-/** Its process, and its log. */
+/** The id of its process and the name of its log. */
 export const MIGRATIONS = 'migrations';
 
 export interface MigrationCommand {
-  /** Of the command and its environment, in place of that of a set of files: nobody knows what it would do. */
+  /**
+   * The hash that stands in for a migration set. Holdfast cannot know what the command will do, so it covers the
+   * command and its environment.
+   */
   readonly id: string;
   readonly run: string;
-  /** That of a service, with the account that may change the schema. */
+  /** A service's environment, with the account that may change the schema. */
   readonly env: Readonly<Record<string, string>>;
-  /** The migrator's. */
+  /** The migrator's database URL. */
   readonly url: string;
 }
 
-/** @param endpoints with the migrator's account */
+/** @param endpoints must use the migrator's account */
 export async function migrationCommand(
   app: App,
   endpoints: Endpoints,
@@ -50,26 +53,30 @@ export interface CommandPlace {
   readonly logs: string;
 }
 
-/** How long it may take to end when it is told to; ms. */
+/** How long the command may take to exit after SIGTERM, in ms. */
 const END_WITHIN = 10_000;
 const POLL = 20;
-/** How much of its output a failure shows, in bytes. */
+/** The amount of output that an error message shows, in bytes. */
 const SHOWN = 1_500;
-/** How often a running command is reported; ms. */
+/** The interval between progress reports, in ms. */
 const REPORT_INTERVAL = 1_000;
-/** How much of its last line is reported, in characters. */
+/** The longest last line in a progress report, in characters. */
 const LINE_LENGTH = 200;
 
 export interface CommandRun {
   readonly signal: AbortSignal;
   readonly progress: ReportProgress;
-  /** The current `migrations.timeout` in ms. It is read again and again, so a new limit applies to a command that hangs already. */
+  /**
+   * Returns the current `migrations.timeout` in ms. It is polled, so that a new limit applies to a command that is
+   * already hanging.
+   */
   readonly timeout: () => number | undefined;
 }
 
 /**
- * Runs it to its end, as the only migrator. One that an earlier controller has started comes to its end before.
- * @throws UserError when it fails or times out: only the user can correct that
+ * Runs the command to completion under the migration lock. It first waits for a command that an earlier controller
+ * started.
+ * @throws UserError when the command fails or times out, which only the user can fix
  */
 export async function runMigrationCommand(
   command: MigrationCommand,
@@ -102,7 +109,7 @@ export async function endMigrationCommand(table: ProcessTable): Promise<void> {
   await table.untilEnded(MIGRATIONS, END_WITHIN, new AbortController().signal);
 }
 
-/** Reports the command until it exits, and stops it at the time limit or the signal. */
+/** Reports progress until the command exits, and stops it on timeout or abort. */
 async function supervise(
   table: ProcessTable,
   { signal, progress, timeout }: CommandRun,
@@ -139,7 +146,7 @@ function describeRunning(pid: number, elapsed: number, output: string): string {
   );
 }
 
-/** The end of what was written after the log had `before` bytes. A log that is shorter now has been rotated. */
+/** Returns the end of the output after byte `before`. A log that is now shorter has been rotated. */
 async function outputSince(log: string, before: number): Promise<string> {
   const size = await sizeOf(log);
   if (size === 0) return '';

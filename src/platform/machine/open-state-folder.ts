@@ -1,4 +1,7 @@
-/** The state folder belongs to one user (0700) and says which version wrote it; one of an unknown version is never touched. */
+/**
+ * Opens the state folder. It is private to one user (0700) and records its format version. A folder of an unknown
+ * version is never modified.
+ */
 import { existsSync } from 'node:fs';
 import { chmod, lstat, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -7,11 +10,14 @@ import { ownUser, type StateFolder } from './state-folder.ts';
 import { refuseLinkedCopy } from './state-identity.ts';
 import { STATE_VERSION, stateVersion, writeStateVersion } from './state-version.ts';
 
-/** Makes the folders that are missing. @throws UserError as `checkStateFolder`, and for one of another user */
+/**
+ * Creates any missing folders.
+ * @throws UserError like `checkStateFolder`, and for a socket folder that is not private
+ */
 export async function openStateFolder(state: StateFolder): Promise<void> {
   await checkStateFolder(state);
   await mkdir(state.root, { recursive: true, mode: 0o700 });
-  // A folder that has lost its version may have either layout, and the migration copes with both.
+  // A folder that has lost its version file may have either layout, and the migration handles both.
   if (stateVersion(state.root) === undefined)
     await writeStateVersion(state.root, existsSync(state.database) ? 1 : STATE_VERSION);
   for (const folder of [
@@ -29,7 +35,7 @@ export async function openStateFolder(state: StateFolder): Promise<void> {
   await writeFile(join(state.root, '.gitignore'), '*\n', { mode: 0o600 });
 }
 
-/** @throws UserError when the folder was written by a version that this one does not know, or is not whole */
+/** @throws UserError when the folder has an unknown version, or is a copy that shares files with its original */
 export async function checkStateFolder(state: StateFolder): Promise<void> {
   checkVersion(state);
   await refuseLinkedCopy(state);
@@ -45,7 +51,7 @@ function checkVersion(state: StateFolder): void {
   );
 }
 
-/** The short folder lies where others can write: it must be ours alone. */
+/** The short socket folder is in a world-writable directory, so its owner and mode must be checked. */
 async function checkPrivate(folder: string): Promise<void> {
   const found = await lstat(folder);
   const mine = found.isDirectory() && found.uid === ownUser() && (found.mode & 0o077) === 0;

@@ -1,6 +1,6 @@
 /**
- * What still runs of an application whose state folder was removed under it (`git clean`, `rm -r`). Nobody has a record
- * of it any more: the processes are known by their mark, and by where they stood.
+ * Finds the processes of an application whose state folder was deleted while it ran (`git clean`, `rm -r`). Their
+ * records are gone, so they are identified by the tag in their environment and by their paths.
  */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,11 +18,14 @@ export interface Orphan extends ProcessIdentity {
   readonly id: string;
 }
 
-/** How long they may take to end before they are ended by force; ms. */
+/** How long they may take to exit before they are killed, in ms. */
 const STOP_TIMEOUT = 10_000;
 const POLL = 50;
 
-/** The controller first: it would start the others again. @throws UserError as `checkStateFolder` */
+/**
+ * The controller comes first, because it would restart the others.
+ * @throws UserError like `checkStateFolder`
+ */
 export async function findOrphans(state: StateFolder): Promise<Orphan[]> {
   await checkStateFolder(state);
   const known = new Set((await survivors(state)).map(({ record }) => record.mark));
@@ -34,14 +37,20 @@ export async function findOrphans(state: StateFolder): Promise<Orphan[]> {
   return found.length === 0 ? [] : [...removedControllers(state), ...found];
 }
 
-/** @throws UserError naming them: what they have in memory or in files without a name may be the last there is of it */
+/**
+ * @throws UserError that lists the orphans, because their memory or deleted open files may hold the only copy of some
+ * data
+ */
 export async function refuseOrphans(state: StateFolder): Promise<void> {
   const orphans = await findOrphans(state);
   if (orphans.length === 0) return;
   throw new UserError(`${whatRuns(state, orphans)} ${adviceFor(orphans)}`);
 }
 
-/** Ends them all. @throws UserError, with all still running, when a database is among them: its data would be gone */
+/**
+ * Stops all orphans.
+ * @throws UserError without stopping any if one is a database, because its data would be lost
+ */
 export async function endOrphans(state: StateFolder, hurry: AbortSignal): Promise<Orphan[]> {
   const orphans = await findOrphans(state);
   if (orphans.some(({ id }) => isDatabaseServer(id))) await refuseOrphans(state);
@@ -72,7 +81,7 @@ function adviceFor(orphans: readonly Orphan[]): string {
 
 const CONTROLLER = 'controller';
 
-/** Whoever has the lock of the removed folder open. */
+/** Returns the processes that have the deleted folder's lock file open. */
 function removedControllers(state: StateFolder): Orphan[] {
   const lock = `${join(realRoot(state), 'lock')} (deleted)`;
   return readdirSync('/proc').flatMap((name) => {
@@ -86,12 +95,12 @@ function openFiles(pid: string): string[] {
   try {
     return readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`));
   } catch {
-    // Another user's process, or one that has just ended.
+    // The process belongs to another user or has just exited.
     return [];
   }
 }
 
-/** With its group; the controller leads none when it runs in a terminal. */
+/** Signals the whole process group, except for the controller, which is no group leader when it runs in a terminal. */
 function signal(orphan: Orphan, signal: NodeJS.Signals): void {
   if (!isAlive(orphan)) return;
   try {

@@ -1,18 +1,20 @@
-/** Who listens on which port of this machine, for messages that name it; from /proc, as far as it is ours to see. */
+/**
+ * Finds out from /proc which process listens on which port, for error messages. Other users' processes are not visible.
+ */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 
 /** State 0A is LISTEN in /proc/net/tcp (proc(5)). */
 const LISTEN = '0A';
 
 interface Listener {
-  /** Four or sixteen bytes, in words of the machine's own order, in hexadecimal digits. */
+  /** 4 or 16 bytes in hex, as 32-bit words in host byte order. */
   readonly address: string;
   readonly port: number;
-  /** As the links in /proc/PID/fd name it. */
+  /** The socket's name as it appears in /proc/PID/fd. */
   readonly socket: string;
 }
 
-/** The program and pid that listen on `port`, such as `nginx (pid 812)`; undefined when they can't be seen. */
+/** Returns the program that listens on `port`, such as `nginx (pid 812)`, or undefined if it is not visible. */
 export function portHolder(port: number): string | undefined {
   const sockets = new Set(listeners().flatMap((one) => (one.port === port ? [one.socket] : [])));
   if (sockets.size === 0) return undefined;
@@ -21,7 +23,9 @@ export function portHolder(port: number): string | undefined {
   return undefined;
 }
 
-/** The addresses that these processes listen on, such as `127.0.0.1:3000`, or `*:3000` for every address. */
+/**
+ * Returns the addresses that these processes listen on, such as `127.0.0.1:3000`, or `*:3000` for the wildcard address.
+ */
 export function listenedOn(pids: readonly number[]): string[] {
   const files = new Set(pids.flatMap((pid) => openFiles(String(pid))));
   const own = listeners().filter(({ socket }) => files.has(socket));
@@ -42,7 +46,7 @@ function listeners(): Listener[] {
   );
 }
 
-/** An IPv4 address in the form of IPv6, which Java listens on. */
+/** The prefix of an IPv4-mapped IPv6 address, which Java listens on. */
 const MAPPED = Buffer.from('00000000000000000000ffff', 'hex');
 
 function addressText(hex: string): string {
@@ -55,7 +59,7 @@ function addressText(hex: string): string {
 
 function openFiles(pid: string): string[] {
   const folder = `/proc/${pid}/fd`;
-  // None of another user's process, or of one that has just ended; a file may have been closed since it was listed.
+  // The process may belong to another user or have exited, and a file may have been closed since it was listed.
   return orNone(() => readdirSync(folder)).flatMap((fd) => orNone(() => [readlinkSync(`${folder}/${fd}`)]));
 }
 
@@ -75,7 +79,7 @@ function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'latin1');
   } catch {
-    // No IPv6, or the process has just ended: then there is nothing to say.
+    // IPv6 is disabled, or the process has just exited.
     return '';
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Ports for instances: below the range from which the kernel takes outgoing ones, so that nobody else
- * is given one between the moment it is chosen and the moment its process listens.
+ * Chooses ports for processes. They lie below the kernel's ephemeral range, so that no outgoing connection takes one
+ * between its choice and the moment its process listens.
  */
 import { createServer } from 'node:net';
 import { OperationError } from '../../base/errors.ts';
@@ -8,7 +8,7 @@ import { OperationError } from '../../base/errors.ts';
 const FIRST = 20_000;
 const COUNT = 10_000;
 
-/** A port that is free now and not in `reserved`. `start` spreads applications of one machine. */
+/** Returns a free port that is not in `reserved`. `start` spreads different applications over the range. */
 export async function choosePort(
   host: string,
   reserved: ReadonlySet<number>,
@@ -21,7 +21,7 @@ export async function choosePort(
   throw new OperationError(`no free port between ${FIRST} and ${FIRST + COUNT - 1} on ${host}`);
 }
 
-/** Whether a listener could be opened there now. */
+/** Returns whether the port can be bound now. */
 export async function isFree(host: string, port: number): Promise<boolean> {
   const server = createServer();
   return new Promise((resolve) => {

@@ -1,4 +1,6 @@
-/** What the database of an application comes to on this machine: its servers with their ports, accounts, and URLs for the services. */
+/**
+ * Resolves an application's database on a machine: its servers and ports, its accounts, and the URLs for the services.
+ */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
@@ -39,7 +41,7 @@ const HOST = '127.0.0.1';
 
 export interface DatabaseForServices {
   readonly database: PreparedDatabase;
-  /** DATABASE_URL by service, and DATABASE_READ_URL where there are replicas. */
+  /** The DATABASE_URL of each service, and its DATABASE_READ_URL if there are replicas. */
   readonly urls: Readonly<Record<string, string>>;
   readonly readUrls?: Readonly<Record<string, string>>;
   readonly migratorUrl?: string;
@@ -54,7 +56,7 @@ export interface DatabasePreparation {
   readonly table: ProcessView;
 }
 
-/** @throws UserError for what the file names and the machine does not have */
+/** @throws UserError when the file refers to something that the machine lacks */
 export async function prepareDatabase(preparation: DatabasePreparation): Promise<DatabaseForServices> {
   const { app, around, table } = preparation;
   refuseLeftover(app, table);
@@ -69,10 +71,10 @@ export async function prepareDatabase(preparation: DatabasePreparation): Promise
 }
 
 function requireServer({ folder, shell }: Surroundings, { topology }: OwnDatabase): void {
-  // The installer's shell takes it for the beginning of a special character.
+  // The shell script that initializes MariaDB treats a backslash as an escape character.
   if (folder.includes('\\'))
     throw new UserError(`${folder}: MariaDB cannot be set up in a folder with \\ in its path; rename it`);
-  // Galera puts the path into a command, between such quotes, and finds a program by PATH.
+  // Galera puts the path into a single-quoted command, and looks up a program in PATH.
   if (topology === 'galera' && /[':]/.test(folder))
     throw new UserError(
       `${folder}: a Galera cluster cannot be in a folder with ' or : in its path; rename it`,
@@ -100,7 +102,10 @@ async function singleServer(
   };
 }
 
-/** While the servers run, one that stays gets the latest writes. Once they have ended, one that is to go may have them. */
+/**
+ * A running cluster can switch over to a server that stays. Once it is stopped, a server that is to be removed may have
+ * the latest writes.
+ */
 async function refuseOlderData(state: StateFolder, own: OwnDatabase): Promise<void> {
   const facts = { wanted: serverIds(own), running: 'none', present: [], replicas: 0 } as const;
   const { problem } = leaseVerdict({ ...facts, lease: await leaseIn(state) });
@@ -112,7 +117,7 @@ function serverIds({ topology, instances }: OwnDatabase): string[] {
   return Array.from({ length }, (_, index) => (index === 0 ? DATABASE : `${DATABASE}-${index + 1}`));
 }
 
-/** Services get the addresses of the proxy, which stay whoever the primary is. */
+/** Services get the proxy's addresses, which do not change with the primary. */
 async function severalServers(
   { app, around, ports, table }: DatabasePreparation,
   own: OwnDatabase,
@@ -166,13 +171,13 @@ async function account(state: StateFolder, user: string): Promise<Account> {
   return { user, password: await generatedSecret(state, `database/${user}`, PASSWORD_BYTES) };
 }
 
-/** Several servers have an account for each file with a password. */
+/** Deletes a service's password files. With several servers, each password file defines an account. */
 export async function removeAccount({ generated }: StateFolder, service: string): Promise<void> {
   for (const prefix of [NEXT, BEFORE, ''])
     await rm(join(generated, 'database', prefix + serviceUser(service)), { force: true });
 }
 
-/** What runs keeps its ports. */
+/** A running process keeps its ports. */
 async function portOf(
   id: string,
   which: 'port' | 'sessionPort',
@@ -182,7 +187,7 @@ async function portOf(
   return record[which] ?? ports.port(which === 'port' ? id : `${id}-agent`, HOST);
 }
 
-/** Where servers of a Galera cluster speak with each other. */
+/** Returns a server's Galera ports. */
 async function groupOf(
   id: string,
   { ports, table }: Pick<DatabasePreparation, 'ports' | 'table'>,
@@ -219,7 +224,7 @@ function runs(table: ProcessView): boolean {
   return table.all().some(({ id }) => isDatabaseServer(id) && table.isRunning(id));
 }
 
-/** A server that runs for nobody would be forgotten; ending it is the user's decision. */
+/** A server that the file no longer describes would run on unnoticed. Stopping it is the user's decision. */
 function refuseLeftover(app: App, table: ProcessView): void {
   if ((app.database === undefined || app.database.topology === 'external') && runs(table))
     throw new UserError(

@@ -1,4 +1,4 @@
-/** What the ledger of an application comes to on this machine: its port, its secrets, and the URL for the services. */
+/** Resolves an application's ledger on a machine: its port, its secrets, and the URL for the services. */
 import { join } from 'node:path';
 import type { App } from '../../app/model.ts';
 import type { KeptPorts } from './kept-ports.ts';
@@ -10,9 +10,9 @@ import type { StateFolder } from './state-folder.ts';
 export interface PreparedLedger {
   readonly app: string;
   readonly port: number;
-  /** What services get as LEDGER_URL; holds a secret. */
+  /** The LEDGER_URL of the services. It contains a secret. */
   readonly url: string;
-  /** By which it works, and makes its tables. */
+  /** The URL with which the ledger creates and uses its tables. */
   readonly databaseUrl: string;
 }
 
@@ -20,7 +20,7 @@ export const LEDGER_HOST = '127.0.0.1';
 const TOKEN_BYTES = 18;
 const SEED_BYTES = 32;
 
-/** Names of what is generated for it. */
+/** The names of its generated secrets. */
 const TOKEN = `${LEDGER}/token`;
 const SEED = `${LEDGER}/key`;
 

@@ -1,6 +1,6 @@
 /**
- * What an application comes to on this machine: values resolved, ports chosen, accounts known. The
- * result holds secrets and is never written or printed.
+ * Resolves an application on a machine: it reads values, chooses ports and creates passwords. The result contains
+ * secrets and is never written or printed.
  */
 import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
@@ -30,21 +30,21 @@ import { requireSafeTables } from './topology-tables.ts';
 
 export interface MachinePrepared extends Prepared {
   readonly database: PreparedDatabase;
-  /** The whole environment of each service's instances, less what differs between them. */
+  /** The environment of each service's instances, without the variables that differ between instances. */
   readonly environments: Readonly<Record<string, Readonly<Record<string, string>>>>;
   readonly migrations?: MigrationSource;
   readonly ledger?: PreparedLedger;
-  /** What migrates in place of files. */
+  /** The command that runs instead of migration files. */
   readonly migrationCommand?: MigrationCommand;
   readonly routerPort: number;
-  /** Where the router listens for HTTPS, if it does. */
+  /** The router's HTTPS port, if HTTPS is on. */
   readonly tlsPort?: number;
 }
 
 interface MigrationSource {
   readonly set: MigrationSet;
   readonly url: string;
-  /** URLs of those that a backfill must not leave behind. */
+  /** The URLs of the replicas whose lag a backfill must watch. */
   readonly replicas: readonly string[];
 }
 
@@ -54,11 +54,11 @@ export interface Preparation {
   readonly around: Surroundings;
   readonly ports: KeptPorts;
   readonly table: ProcessView;
-  /** For an application in force. */
+  /** Given when the active application is resolved again. */
   readonly standing?: Standing<MachinePrepared>;
 }
 
-/** @throws UserError for whatever the file names and the machine does not have. */
+/** @throws UserError when the file refers to something that the machine lacks */
 export async function prepare(preparation: Preparation): Promise<MachinePrepared> {
   const { app, restarts, around } = preparation;
   requireCommands(app);
@@ -91,7 +91,7 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
     service.name,
     machineRevisionHash(service, significant, { restarts: restarts[service.name] ?? 0, contract }),
   ]);
-  // The router reads it when it needs it, since it is renewed: here it is only judged.
+  // The certificate is only validated here. It can be renewed, so the router reads it when it needs it.
   await machineCertificate(around.state, app);
   return {
     app,
@@ -120,7 +120,10 @@ function contractOf(
   return standing ? standing.contract : lastContract(migrations?.set.files ?? [])?.version;
 }
 
-/** Of an application in force the files that were applied are known, or none are: others may be there by now. */
+/**
+ * The active application keeps the files that were applied, or has none if they are unknown. The folder may hold other
+ * files by now.
+ */
 async function prepareMigrations(
   { app, around, standing }: Preparation,
   url: string | undefined,
@@ -131,7 +134,7 @@ async function prepareMigrations(
   return { set: await readMigrations(join(around.folder, app.migrations.path)), url, replicas };
 }
 
-/** The router's own port, and that for HTTPS. A running router keeps those that it has. */
+/** Returns the router's HTTP and HTTPS ports. A running router keeps its automatically chosen ports. */
 async function prepareRouterPorts(
   preparation: Preparation,
 ): Promise<{ routerPort: number; tlsPort?: number }> {
@@ -151,11 +154,11 @@ async function prepareRouterPorts(
 
 interface PortChoice {
   readonly name: string;
-  /** 0 for any free one. */
+  /** 0 means any free port. */
   readonly wanted: number;
-  /** Where the file says so. */
+  /** The port's key in the file. */
   readonly key: string;
-  /** The one that the running router has. */
+  /** The port of the running router. */
   readonly held: number | undefined;
 }
 
@@ -183,7 +186,7 @@ function structureOf(
     stateful,
   }));
   const secure = tls === undefined ? {} : { tls: { port: tlsPort, redirect: tls.redirect } };
-  // Another Holdfast may write another configuration, so an upgrade reloads the router.
+  // Another Holdfast version may generate another configuration, so an upgrade reloads the router.
   const { code } = ownBuild();
   return digest({ host, port, ...secure, ...defined({ trustedProxies }), routes, services, code });
 }

@@ -1,11 +1,11 @@
-/** Asking an instance over HTTP how it is. */
+/** An HTTP health probe. */
 import { get } from 'node:http';
 import type { Health } from '../../app/model.ts';
 
-/** How long one answer may take where the file says nothing, in ms. */
+/** The default probe timeout, in ms. */
 const PROBE_TIMEOUT = 2_000;
 
-/** Undefined when the path answers 2xx, otherwise what was wrong, for people. */
+/** Returns undefined for a 2xx response, and otherwise a description of the failure. */
 export async function probe(
   address: { host: string; port: number },
   path: string,

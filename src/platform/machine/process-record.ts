@@ -1,7 +1,7 @@
 /**
- * What is kept of each process, in a file of its own, so that the next controller knows it. The record
- * is written before the process is started: a process without a record does not exist, save for the
- * moment in between, for which its mark is there.
+ * The record of a process, stored in its own file so that the next controller can adopt it. It is written before the
+ * process starts, so no process exists without a record. Until the pid is recorded, the process can be found by the tag
+ * (`mark`) in its environment.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,15 +9,14 @@ import { z } from 'zod';
 import { OperationError } from '../../base/errors.ts';
 import { readIfThere, removeFile, writeJson } from '../../base/files.ts';
 
-/** Ids of the parts that are no instances. Further servers of the database are called `database-2` and so on. */
+/** The ids of the built-in components. Further database servers are called `database-2` and so on. */
 export const DATABASE = 'database';
 export const ROUTER = 'router';
-/** Numbers the entries of the application's logs. */
 export const LEDGER = 'ledger';
-/** In front of several servers of the database. */
+/** The proxy in front of a database with several servers. */
 export const DATABASE_PROXY = 'database-proxy';
 
-/** Whether the id is that of a server of the database; no service is called so. */
+/** Returns whether the id is that of a database server. No service can have such a name. */
 export function isDatabaseServer(id: string): boolean {
   return /^database(-\d+)?$/.test(id);
 }
@@ -25,45 +24,48 @@ export function isDatabaseServer(id: string): boolean {
 const recordSchema = z.object({
   /** `login-2`, `database` or `router`. */
   id: z.string(),
-  /** Value of the environment variable that every process of it carries; different for each start. */
+  /** A tag that is unique to this start. The process and all its children carry it in their environment. */
   mark: z.string(),
   identity: z.object({ pid: z.number(), startTicks: z.number(), bootId: z.string() }).optional(),
   service: z.string().optional(),
   ordinal: z.number().optional(),
   template: z.string().optional(),
-  /** Of a server of the database; one without it is the primary. */
+  /** The role of a database server. It defaults to primary. */
   role: z.enum(['primary', 'replica']).optional(),
-  /** What a running router was given. */
+  /** The structure hash of a running router. */
   structure: z.string().optional(),
   host: z.string(),
   port: z.number(),
-  /** Where a router listens for HTTPS. */
+  /** A router's HTTPS port. */
   tlsPort: z.number().optional(),
-  /** Where an instance that hands sessions over is spoken to about that. */
+  /** The second port: an instance's handoff port, a database agent's port, or the database proxy's read port. */
   sessionPort: z.number().optional(),
-  /** Where a server speaks with the others of its Galera cluster, and gets the writes that it lacks. */
+  /** A Galera server's ports for group communication and for incremental state transfer (IST). */
   groupPorts: z.array(z.number()).optional(),
   startedAt: z.number(),
   readyAt: z.number().optional(),
   leavingSince: z.number().optional(),
   leaveBy: z.number().optional(),
   stoppingSince: z.number().optional(),
-  /** When it was told to end, which is after the router has let go of it. */
+  /** When it was sent SIGTERM, which is after it was removed from the router. */
   signalledAt: z.number().optional(),
   stopReason: z.string().optional(),
-  /** It is ended for a failure of its own. */
+  /** Whether it is being stopped because it failed. */
   failed: z.boolean().optional(),
   exitedAt: z.number().optional(),
-  /** How it ended, for people. */
+  /** A description of how it exited. */
   exit: z.string().optional(),
-  /** How the life before this one ended. */
+  /** How the previous run exited. */
   lastExit: z.string().optional(),
   failures: z.number(),
 });
 
 export type ProcessRecord = z.infer<typeof recordSchema>;
 
-/** All records of a folder. @throws OperationError for one that can't be read. */
+/**
+ * Reads all records in a folder.
+ * @throws OperationError for an unreadable record
+ */
 export async function readRecords(folder: string): Promise<ProcessRecord[]> {
   const names = (await readdir(folder)).filter((name) => name.endsWith('.json'));
   return Promise.all(names.map(async (name) => parseRecord(join(folder, name))));

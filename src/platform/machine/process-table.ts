@@ -1,7 +1,7 @@
 /**
- * The processes of one application. They are started in a session of their own with their output in a
- * file, so they outlive the controller; the next one adopts them by pid and start time. A process is
- * signalled only when it is still that very process.
+ * The processes of one application. Each starts in its own session with its output in a file, so it outlives the
+ * controller, and the next controller adopts it by pid and start time. A pid is only signalled if it still belongs to
+ * the same process.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -23,21 +23,21 @@ import { CLEAN_EXIT, describeExit } from './worker-exit.ts';
 export interface Command {
   readonly program: string;
   readonly args: readonly string[];
-  /** The whole environment of the process, less the mark. */
+  /** The whole environment of the process, except for its tag. */
   readonly env: Readonly<Record<string, string>>;
   readonly cwd: string;
-  /** Where its output is appended. */
+  /** The file that its output is appended to. */
   readonly output: string;
 }
 
-/** What a start adds to the record, apart from what the table itself knows. */
+/** The fields of a record that the caller of `start` provides. */
 export type NewRecord = Pick<ProcessRecord, 'id' | 'host' | 'port'> &
   Partial<Pick<ProcessRecord, 'service' | 'ordinal' | 'template' | 'role' | 'structure' | 'sessionPort'>>;
 
-/** For code that only reads. */
+/** The read-only part of the table. */
 export type ProcessView = Pick<ProcessTable, 'all' | 'get' | 'isRunning'>;
 
-/** How often adopted processes, whose end nobody reports, are looked at; ms. */
+/** The polling interval for adopted processes, in ms. They are not our children, so their exit raises no event. */
 const ADOPTED_POLL = 200;
 const END_POLL = 20;
 
@@ -48,11 +48,11 @@ export class ProcessTable {
   readonly #records = new Map<string, ProcessRecord>();
   readonly #adopted = new Set<string>();
   readonly #listeners = new Set<() => void>();
-  /** Writes of one record happen in order. */
+  /** The pending write of each record, which keeps its writes in order. */
   readonly #writes = new Map<string, Promise<void>>();
   #poll: NodeJS.Timeout | undefined;
 
-  /** @param scope names the application among all of this machine; part of each process's mark. */
+  /** @param scope identifies the application on this machine, and is part of each process's tag */
   constructor(folder: string, scope: string, now: () => number = Date.now) {
     this.#folder = folder;
     this.#markPrefix = `${scope}/`;
@@ -60,14 +60,14 @@ export class ProcessTable {
   }
 
   /**
-   * Reads the records and adopts what still runs. Must be called first, and by one controller only.
-   * @param isOwn whether a process that has no record was started from this folder
+   * Reads the records and adopts the running processes. It must be called first, and by only one controller.
+   * @param isOwn returns whether a process without a record was started from this folder
    */
   async open(isOwn: (pid: number) => boolean = () => false): Promise<void> {
     const records = await readRecords(this.#folder);
     for (const record of records) await this.#adopt(record);
     const known = new Set(records.map((record) => record.mark));
-    // A record is written before its process starts, so these are left over from records that are gone.
+    // A record is written before its process starts, so these processes are left over from deleted records.
     for (const { pid, mark } of findMarked(this.#markPrefix))
       if (!known.has(mark) && isOwn(pid)) kill(pid, 'SIGKILL');
     this.#poll = setInterval(() => void this.#lookAtAdopted(), ADOPTED_POLL).unref();
@@ -81,13 +81,13 @@ export class ProcessTable {
     return this.#records.get(id);
   }
 
-  /** Whether the process of this record runs, or is just being started. */
+  /** Returns whether the process is running or being started. */
   isRunning(id: string): boolean {
     const record = this.#records.get(id);
     return record !== undefined && record.exitedAt === undefined;
   }
 
-  /** Starts a process under an id whose process, if there was one, has ended. */
+  /** Starts a process. Any earlier process with this id must have exited. */
   async start(about: NewRecord, command: Command): Promise<void> {
     const mark = `${this.#markPrefix}${about.id}/${randomBytes(9).toString('base64url')}`;
     const { failures = 0, exit } = this.#records.get(about.id) ?? {};
@@ -95,7 +95,7 @@ export class ProcessTable {
     try {
       await this.#spawn(about.id, command, mark);
     } catch (error) {
-      // The record says that it runs until it is told otherwise: nothing else would ever end it.
+      // No exit event will come, so the record would otherwise claim forever that the process is running.
       await this.#ended(
         about.id,
         `could not be started: ${error instanceof Error ? error.message : String(error)}`,
@@ -121,31 +121,31 @@ export class ProcessTable {
     }
   }
 
-  /** Changes what is kept of a process. */
+  /** Updates a process's record. */
   async update(id: string, change: Partial<ProcessRecord>): Promise<void> {
     const record = this.#records.get(id);
     if (record !== undefined) await this.#remember({ ...record, ...change });
   }
 
-  /** Forgets past failures: what waits for its next start is started at once. */
+  /** Resets the failure counts, so that processes in backoff are restarted immediately. */
   async forgive(): Promise<void> {
     for (const { id, failures } of this.all()) if (failures > 0) await this.update(id, { failures: 0 });
   }
 
-  /** Removes the record of a process that has ended. */
+  /** Deletes the record of a process that has exited. */
   async forget(id: string): Promise<void> {
     if (this.isRunning(id)) return;
     this.#records.delete(id);
     await this.#inOrder(id, () => removeRecord(this.#folder, id));
   }
 
-  /** Signals the process and its group, if it is still that process. */
+  /** Signals the process group, if the pid still belongs to the same process. */
   signal(id: string, signal: NodeJS.Signals): void {
     const identity = this.#records.get(id)?.identity;
     if (identity !== undefined && this.isRunning(id)) signalGroup(identity, signal);
   }
 
-  /** Waits for the end of a process that was told to end. It is killed after `within` ms, or once `hurry` is aborted. */
+  /** Waits for a signalled process to exit. It is killed after `within` ms, or once `hurry` is aborted. */
   async untilEnded(id: string, within: number, hurry: AbortSignal): Promise<void> {
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(within)]);
     while (this.isRunning(id)) {
@@ -154,7 +154,7 @@ export class ProcessTable {
     }
   }
 
-  /** Signals the process alone, for programs that look after their children themselves. */
+  /** Signals only the process itself, for programs that manage their own children. */
   signalLeader(id: string, signal: NodeJS.Signals): void {
     const identity = this.#records.get(id)?.identity;
     if (identity !== undefined && isAlive(identity)) kill(identity.pid, signal);
@@ -165,7 +165,7 @@ export class ProcessTable {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Stops watching. The processes run on. */
+  /** Stops watching. The processes keep running. */
   async close(): Promise<void> {
     clearInterval(this.#poll);
     this.#listeners.clear();
@@ -208,14 +208,15 @@ export class ProcessTable {
       exit: how,
       failures: how === CLEAN_EXIT ? 0 : failuresAt(record, exitedAt),
     });
-    // Users wait for what follows from it; a controller that does not find it written sees by itself that it has ended.
+    // Listeners are called before the write finishes, because users are waiting for the reaction. If the write is lost,
+    // the next controller detects the exit itself.
     for (const listener of this.#listeners) listener();
     await remembered;
   }
 
   /**
-   * Like `#save`, but a disk that is full must not end the controller: this one knows, and the next finds
-   * out what runs by looking at the process itself.
+   * Like `#save`, but ignores errors, because a full disk must not stop the controller. This controller has the record
+   * in memory, and the next one inspects the process itself.
    */
   async #remember(record: ProcessRecord): Promise<void> {
     await this.#save(record).catch(() => undefined);
@@ -236,13 +237,13 @@ export class ProcessTable {
   }
 }
 
-/** An end that was asked for is no failure. */
+/** A requested stop does not count as a failure. */
 function failuresAt(record: ProcessRecord, exitedAt: number): number {
   const isWanted = record.stoppingSince !== undefined && record.failed !== true;
   return isWanted ? record.failures : failuresAfter(record, exitedAt);
 }
 
-/** The process that carries the mark, less its children. */
+/** Returns the leader among the processes that carry the tag. */
 function findStarted(mark: string): ProcessIdentity | undefined {
   const found = findMarked(mark).find(({ leads }) => leads);
   return found && identify(found.pid);

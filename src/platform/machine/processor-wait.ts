@@ -1,12 +1,14 @@
 /**
- * For how long processes were ready to run and had no processor: what tells a process that is only slow, on a busy machine,
- * from one that stands still.
+ * Measures how long processes have waited for a CPU. This distinguishes a process that is slow on a busy machine from
+ * one that hangs.
  */
 import { readFileSync } from 'node:fs';
 
-/** Of a process and all that it has started, since each began; ms. 0 where the kernel does not say. */
+/**
+ * Returns the total run-queue wait of a process and its descendants, in ms. It is 0 if the kernel does not report it.
+ */
 export function starvedMs(pid: number): number {
-  // Time on a processor, time in which it waited for one (both ns), and how often it got one.
+  // The fields are CPU time and run-queue wait (both in ns), and the number of time slices.
   const [, waited = 0] = numbersIn(`/proc/${pid}/schedstat`);
   const children = numbersIn(`/proc/${pid}/task/${pid}/children`);
   return children.reduce((sum, child) => sum + starvedMs(child), waited / 1e6);
@@ -16,7 +18,7 @@ function numbersIn(file: string): number[] {
   try {
     return readFileSync(file, 'latin1').trim().split(' ').filter(Boolean).map(Number);
   } catch {
-    // It has ended, or this kernel does not count.
+    // The process has exited, or this kernel keeps no scheduler statistics.
     return [];
   }
 }

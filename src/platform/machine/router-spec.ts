@@ -1,4 +1,4 @@
-/** What the router is told of a prepared application and its instances. Pure. */
+/** Builds the router's configuration from a resolved application and its instances. Pure. */
 import { defined } from '../../base/defined.ts';
 import type { App } from '../../app/model.ts';
 import { backendsOf } from '../../routing/router/config/app-backends.ts';
@@ -8,10 +8,10 @@ import type { InstanceObservation } from '../observation.ts';
 import { inUrl } from '../../base/host-and-port.ts';
 import type { MachinePrepared } from './prepared.ts';
 
-/** What of a prepared application the router depends on. */
+/** The fields of a resolved application that the router depends on. */
 export type RoutedApp = Pick<MachinePrepared, 'app' | 'routerPort' | 'tlsPort' | 'structure'>;
 
-/** The whole configuration, with the instances that may have requests. */
+/** Returns the whole configuration, with the instances that may receive requests. */
 export function routerSpec(
   { app, routerPort, tlsPort, structure }: RoutedApp,
   instances: readonly InstanceObservation[],
@@ -33,7 +33,7 @@ export function routerSpec(
   };
 }
 
-/** Where users reach the application; an address that stands for all of them is reached as localhost. */
+/** Returns the application's URL. A wildcard address is shown as localhost. */
 export function routerUrl({ app, routerPort, tlsPort }: RoutedApp): string {
   const host = isAny(app.router.host) ? 'localhost' : inUrl(app.router.host);
   return tlsPort === undefined ? `http://${host}:${routerPort}` : `https://${host}:${tlsPort}`;
@@ -45,7 +45,7 @@ function tlsSpec({ host, tls }: App['router'], port: number | undefined): Pick<R
   return { tls: { port, ...(tls.redirect ? { redirect: { port, except: [...new Set(except)] } } : {}) } };
 }
 
-/** Nobody listens in on what does not leave the machine. */
+/** Requests to these hosts are not redirected to HTTPS, because they never leave the machine. */
 const LOOPBACK = ['127.0.0.1', '[::1]'];
 
 const isAny = (host: string): boolean => host === '0.0.0.0' || host === '::';

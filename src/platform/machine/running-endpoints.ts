@@ -1,4 +1,4 @@
-/** Where the router, the replicas and the ledger of an application listen, for a process that is not its controller. */
+/** Finds the addresses of an application's router, read proxy and ledger, for a process other than its controller. */
 import type { App } from '../../app/model.ts';
 import { connectionUrl, parseConnectionUrl } from '../../database/connection-url.ts';
 import { readIfThere } from '../../base/files.ts';
@@ -9,7 +9,7 @@ import type { Endpoints } from './service-environment.ts';
 import type { StateFolder } from './state-folder.ts';
 import { survivors } from './survivors.ts';
 
-/** @param databaseUrl the URL for writes; the URL for reads gets the same account */
+/** @param databaseUrl the URL for writes; the URL for reads uses the same account */
 export async function runningEndpoints(
   app: App,
   state: StateFolder,
@@ -30,7 +30,7 @@ export async function runningEndpoints(
   };
 }
 
-/** A ledger that is restarting comes back on its kept port, and its client retries until then. */
+/** A restarting ledger comes back on its saved port, and its client retries until then. */
 async function ledgerEndpoint(state: StateFolder, running: number | undefined): Promise<string | undefined> {
   const port = running ?? (await keptPorts(state.ports))[LEDGER];
   const token = await readIfThere(ledgerFiles(state).token);

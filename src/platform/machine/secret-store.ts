@@ -1,6 +1,6 @@
 /**
- * Values that nobody writes down. What Holdfast makes is made once and kept in files that only their
- * owner can read; what the user provides lies beside it and is only read.
+ * Secrets on a machine. Generated values are created once and kept in files that only their owner can read. The user's
+ * own secrets are stored next to them and are only read.
  */
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -10,22 +10,25 @@ import { fileText } from '../../base/file-text.ts';
 import { isMissing, readIfThere } from '../../base/files.ts';
 import type { StateFolder } from './state-folder.ts';
 
-/** A value kept under `name` (`SERVICE/VARIABLE`), made of `bytes` random bytes at the first call; base64url. */
+/**
+ * Returns the value stored under `name` (`SERVICE/VARIABLE`). The first call generates it from `bytes` random bytes, in
+ * base64url.
+ */
 export async function generatedSecret(state: StateFolder, name: string, bytes: number): Promise<string> {
   return generatedValue(state, name, () => randomBytes(bytes).toString('base64url'));
 }
 
-/** The same of what `make` returns at the first call. */
+/** Like `generatedSecret`, but the first call stores the result of `make`. */
 export async function generatedValue(state: StateFolder, name: string, make: () => string): Promise<string> {
   const path = join(state.generated, name);
   const kept = await readIfThere(path);
   if (kept !== undefined) return kept;
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  // A name of its own for each call: two services may ask for one value at the same moment.
+  // Each call uses its own temporary file, because two services may request the same value concurrently.
   const draft = `${path}.${randomBytes(6).toString('hex')}.next`;
   await writeFile(draft, make(), { mode: 0o600, flush: true });
   try {
-    // Fails when somebody else was faster: then theirs is the value.
+    // This fails if another call was faster, in which case its value is used.
     await link(draft, path);
   } catch (error) {
     if (errorCode(error) !== 'EEXIST') throw error;
@@ -35,7 +38,7 @@ export async function generatedValue(state: StateFolder, name: string, make: () 
   return generatedValue(state, name, make);
 }
 
-/** A secret that the user put into `.holdfast/secrets/SECRET/KEY`, without its last line break. */
+/** Reads the user's secret from `.holdfast/secrets/SECRET/KEY`, without its final line break. */
 export async function userSecret(state: StateFolder, secret: string, key: string): Promise<string> {
   const path = join(state.secrets, secret, key);
   const content = await readFile(path).catch((cause: unknown) => {
@@ -47,7 +50,10 @@ export async function userSecret(state: StateFolder, secret: string, key: string
   return valueInFile(content, `the secret "${secret}": ${path}`);
 }
 
-/** A file's text without its last line break. @throws UserError, beginning with `what`, when it would change on its way */
+/**
+ * Decodes a file and strips its final line break.
+ * @throws UserError, starting with `what`, when it is not valid UTF-8
+ */
 export function valueInFile(content: Uint8Array, what: string): string {
   const text = fileText(content);
   if (text === undefined) throw new UserError(`${what} is not UTF-8 text. Save it as UTF-8.`);

@@ -9,7 +9,7 @@ import { baseEnvironment, resolveEnvironment, type Surroundings } from './enviro
 import { sessionTokenFile } from './session-token.ts';
 import type { StateFolder } from './state-folder.ts';
 
-/** Where a process finds the other parts. The URLs contain secrets; those of the database name the account to use. */
+/** The addresses of the other components. The URLs contain secrets, and the database URLs determine the account. */
 export interface Endpoints {
   readonly routerPort: number;
   readonly databaseUrl: string | undefined;
@@ -54,7 +54,10 @@ async function handoffVariables(
   return sessionVariables(stateful, await sessionTokenFile(state, name), stateful.drain);
 }
 
-/** How long an instance has after SIGTERM. It is not significant: a running instance is not replaced for how it will stop. */
+/**
+ * Tells an instance how long it has after SIGTERM. It is not significant, so changing it does not replace running
+ * instances.
+ */
 function stopVariable({ stateful, stop }: Service): Record<string, string> {
   return stateful?.handoff === true ? { HOLDFAST_SESSION_DRAIN: String(stop) } : {};
 }

@@ -1,12 +1,12 @@
-/** The controller's settings in a file of the state folder. */
+/** Persists the controller's state in a file in the state folder. */
 import { OperationError } from '../../base/errors.ts';
 import type { Settings, SettingsStore } from '../platform.ts';
 import { readIfThere, writeJson } from '../../base/files.ts';
 import type { StateFolder } from './state-folder.ts';
 
 /**
- * Grows when an application is described otherwise than before. What was in force is not read in another shape: the
- * file decides alone then.
+ * The version of the stored application model. Increase it when the model changes incompatibly. An active application
+ * of another version is ignored, and only the file counts.
  */
 const SHAPE = 3;
 
@@ -20,7 +20,7 @@ export function fileSettings(state: StateFolder): SettingsStore {
       const text = await readIfThere(state.settings);
       if (text === undefined) return { scale: {}, restarts: {} };
       try {
-        // Written by this program at this state version only.
+        // Only this program writes the file, and only at this state version, so it is not validated.
         const { shape, inForce, ...settings } = JSON.parse(text) as Stored;
         return shape === SHAPE && inForce !== undefined ? { ...settings, inForce } : settings;
       } catch (error) {

@@ -1,45 +1,48 @@
-/** `.holdfast/`, beside the file: where everything is that must outlive the controller. */
+/**
+ * The layout of `.holdfast/`, the folder next to `holdfast.yaml` that holds everything that must outlive the
+ * controller.
+ */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shortDigest } from '../../base/digest.ts';
 import { stateVersion } from './state-version.ts';
 
-/** The longest path of a Unix socket that every program takes (sun_path holds 108 bytes with its end). */
+/** The longest Unix socket path that every program accepts. `sun_path` holds 108 bytes including the terminator. */
 const SOCKET_PATH_BYTES = 100;
 
 export interface StateFolder {
   readonly root: string;
   readonly lock: string;
   readonly controllerLog: string;
-  /** Ports that stay the same over restarts. */
+  /** The ports that stay the same across restarts. */
   readonly ports: string;
-  /** What is in force, what was asked for by hand. */
+  /** The active application and the manual overrides. */
   readonly settings: string;
-  /** One record for each process that was started and not yet forgotten. */
+  /** One record for each process that was started and has not been cleaned up. */
   readonly processes: string;
   readonly logs: string;
-  /** Put there by the user: SECRET/KEY. */
+  /** The user's secrets, as SECRET/KEY. */
   readonly secrets: string;
-  /** Made by Holdfast: passwords and generated values. */
+  /** The passwords and values that Holdfast generates. */
   readonly generated: string;
   readonly routing: string;
-  /** The single server, or the first member. */
+  /** The folder of the single server or of the first member. */
   readonly database: string;
-  /** The other members, a folder each. */
+  /** One folder for each of the other members. */
   readonly databaseMembers: string;
-  /** Read it by `leaseFolder`. */
+  /** Use `leaseFolder` to read the lease, because older state versions keep it elsewhere. */
   readonly databaseLease: string;
   /** The last stamp that was seen in the data (data-stamp.ts). */
   readonly databaseRecord: string;
-  /** What migrations did on a shadow; can be removed at any time. */
+  /** Cached results of migration dry runs. It can be deleted at any time. */
   readonly rehearsals: string;
-  /** Where services for Node keep compiled code for their next start; can be removed at any time. */
+  /** The compile cache of Node.js services. It can be deleted at any time. */
   readonly compiled: string;
-  /** Unix sockets: inside the state folder, or in a private short folder where that path would not do. */
+  /** The folder for Unix sockets. It is inside the state folder, or a short private folder if that path is unusable. */
   readonly sockets: string;
 }
 
-/** Where things are for an application in `appFolder`. Creates nothing. */
+/** Returns the paths for an application in `appFolder`. It creates nothing. */
 export function stateFolder(
   appFolder: string,
   home: { temp: string; uid: number } = defaultHome(),
@@ -71,27 +74,27 @@ export function stateFolder(
   };
 }
 
-/** Who takes writes of a database with several servers; also of a state folder that is not migrated yet. */
+/** Returns the folder of the database lease, including in a state folder that has not been migrated yet. */
 export function leaseFolder(state: StateFolder): string {
   return stateVersion(state.root) === 1 ? formerPlaces(state).lease : state.databaseLease;
 }
 
-/** Where state version 1 kept the lease and the other members. */
+/** Returns where state version 1 kept the lease and the other members. */
 export function formerPlaces({ database }: StateFolder): { lease: string; members: string } {
   return { lease: join(database, 'lease'), members: join(database, 'members') };
 }
 
-/** Names the process of a member's server, by which the other members see that it has ended. */
+/** Returns the file that identifies a member's server process, which lets the other members see that it has exited. */
 export function identityFile({ processes }: StateFolder, id: string): string {
   return join(processes, `${id}.identity`);
 }
 
-/** Names the application among all of this machine. */
+/** Returns an id for the application that is unique on this machine. */
 export function scopeOf({ root }: StateFolder): string {
   return shortDigest(root);
 }
 
-/** Where the control socket of a running application listens. */
+/** Returns the path of the controller's control socket. */
 export function controlSocket(state: StateFolder): string {
   return join(state.sockets, 'control.sock');
 }
@@ -100,7 +103,7 @@ function defaultHome(): { temp: string; uid: number } {
   return { temp: tmpdir(), uid: ownUser() };
 }
 
-/** By number: in a container a user need not have a name. */
+/** Returns the numeric user id, because a user in a container may have no name. */
 export function ownUser(): number {
   return process.getuid?.() ?? -1;
 }

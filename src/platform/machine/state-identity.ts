@@ -1,6 +1,6 @@
 /**
- * Which folder a state folder is. It notes its own number in the file system, which moves with it and is another one in
- * every copy: so a copy knows that it is one, and shares nothing with the folder that it was copied from.
+ * The identity of a state folder. The folder records its own inode number, which survives a move but differs in every
+ * copy. A copy can therefore tell that it is one, and avoid sharing anything with its original.
  */
 import { lstat, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -13,24 +13,24 @@ import type { StateFolder } from './state-folder.ts';
 const identitySchema = z.object({
   device: z.string(),
   inode: z.string(),
-  /** Another start of the machine may number its disks anew. */
+  /** The boot id, because device numbers can change with a reboot. */
   boot: z.string(),
-  /** Where its Unix sockets are. */
+  /** The folder of its Unix sockets. */
   sockets: z.string(),
-  /** Where the folder was when it was last used. Versions before 0.3.0 did not note it. */
+  /** The folder's path when it was last used. Versions before 0.3.0 did not record it. */
   root: z.string().optional(),
 });
 
 export type StateIdentity = z.infer<typeof identitySchema>;
 
-/** What the folder noted of itself; undefined before it was first used by a version that does. */
+/** Returns the recorded identity, or undefined if none has been recorded yet. */
 export async function notedIdentity(state: StateFolder): Promise<StateIdentity | undefined> {
   const text = await readIfThere(identityFile(state));
   if (text === undefined) return undefined;
   try {
     return identitySchema.safeParse(JSON.parse(text)).data;
   } catch {
-    // A copy that was cut off: as if there was none.
+    // A file that was truncated while being copied counts as missing.
     return undefined;
   }
 }
@@ -39,7 +39,7 @@ export async function noteIdentity(state: StateFolder): Promise<void> {
   await writeJson(identityFile(state), await seenIdentity(state));
 }
 
-/** Whether the folder notes that it is another one. */
+/** Returns whether the recorded identity is that of another folder. */
 export async function isCopy(state: StateFolder): Promise<boolean> {
   const noted = await notedIdentity(state);
   if (noted === undefined) return false;
@@ -48,8 +48,9 @@ export async function isCopy(state: StateFolder): Promise<boolean> {
 }
 
 /**
- * A copy by links is none: its files are those of the other folder, with the database's and the lock among them.
- * @throws UserError for one
+ * Rejects a copy that was made with links, because it shares its files with the original, including the database and
+ * the lock.
+ * @throws UserError for such a copy
  */
 export async function refuseLinkedCopy(state: StateFolder): Promise<void> {
   if (!(await isCopy(state))) return;

@@ -5,7 +5,7 @@ import { isMissing, writeJson } from '../../base/files.ts';
 
 export const STATE_VERSION = 2;
 
-/** What the state folder at `root` says: undefined when it has no version yet, and null when that can't be read. */
+/** Returns the version of the state folder at `root`: undefined if it has none yet, and null if it is unreadable. */
 export function stateVersion(root: string): unknown {
   try {
     const value: unknown = JSON.parse(readFileSync(versionFile(root), 'utf8'));

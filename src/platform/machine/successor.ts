@@ -1,4 +1,4 @@
-/** What a new controller starts with, found out while the one that it replaces still runs. */
+/** Gathers and checks what a new controller needs while the one that it replaces is still running. */
 import { delimiter } from 'node:path';
 import type { App } from '../../app/model.ts';
 import type { Surroundings } from './environment.ts';
@@ -11,8 +11,8 @@ import { scopeOf, type StateFolder } from './state-folder.ts';
 import { survivors } from './survivors.ts';
 
 /**
- * The environment of the old controller, so that an upgrade from another shell does not change `NODE_ENV` or `TZ` for the
- * services. The old controller got later `from` values in memory only, so those are read from its instances.
+ * Returns the old controller's environment, so that an upgrade from another shell does not change `NODE_ENV` or `TZ`
+ * for the services. Later `from` values are only in the old controller's memory, so they are read from its instances.
  */
 export async function inheritedShell(
   old: StartedProcess,
@@ -22,7 +22,7 @@ export async function inheritedShell(
   return { ...old.env, PATH: [...new Set(folders)].join(delimiter), ...(await valuesInUse(state)) };
 }
 
-/** By the shell's variable. The youngest instance has the latest value. */
+/** Returns the `from` values by shell variable. The newest instance has the latest value. */
 async function valuesInUse(state: StateFolder): Promise<Record<string, string>> {
   const { inForce } = await fileSettings(state).load();
   const running = (await survivors(state)).toSorted((a, b) => a.record.startedAt - b.record.startedAt);
@@ -39,7 +39,10 @@ async function valuesInUse(state: StateFolder): Promise<Record<string, string>> 
   return Object.fromEntries(pairs);
 }
 
-/** Prepares the application as the new controller will, and touches no process. @throws UserError when it could not start */
+/**
+ * Resolves the application as the new controller will, without touching any process.
+ * @throws UserError when it could not start
+ */
 export async function requireStartable(app: App, around: Surroundings): Promise<void> {
   const { state } = around;
   const records = new Map((await survivors(state)).map(({ record }) => [record.id, record]));

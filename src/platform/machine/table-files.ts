@@ -1,7 +1,7 @@
 /**
- * The owner tables of a machine, one file a service. The controller that holds the application's lock is
- * the only writer; an epoch only grows, so it means one table for ever. Tables under which sessions are handed over follow
- * each other quickly, while users wait: most are written as what they change, into a journal beside the file.
+ * Stores the owner tables on a machine, in one file for each service. The controller that holds the application's lock
+ * is the only writer, and epochs only increase, so an epoch always identifies the same table. With handoff, tables
+ * change quickly while users wait, so most are appended as deltas to a journal next to the file.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,16 +12,16 @@ import { parseHistory, withChange, type TableChange } from '../../routing/table-
 import { readIfThere, writeJson } from '../../base/files.ts';
 import { TableJournal } from './table-journal.ts';
 
-/** By then whoever waits for a table has been sent it. */
+/** The history is computed after this delay, by which time the table has been sent to everything that waits for it. */
 const TOLD_AFTER_MS = 250;
 
 const SUFFIX = '.table.json';
 
 interface Kept {
   readonly table: OwnerTable;
-  /** What became of it, the last change first, up to the table before `latest`. */
+  /** The changes before `latest`, newest first. */
   readonly history: readonly TableChange[];
-  /** To be added to the history once nobody waits for the table. */
+  /** The last change, which is added to the history once nothing is waiting for the table. */
   readonly latest?: { readonly before: OwnerTable | undefined; readonly why: Why };
 }
 
@@ -31,14 +31,14 @@ export class TableFiles {
   readonly #folder: string;
   readonly #kept = new Map<string, Kept>();
   readonly #journals = new Map<string, TableJournal>();
-  /** Tables are published one after the other. */
+  /** Serializes publishing. */
   #publishing: Promise<void> = Promise.resolve();
 
   constructor(folder: string) {
     this.#folder = folder;
   }
 
-  /** Reads what was published so far. */
+  /** Loads the published tables. */
   async open(): Promise<void> {
     for (const name of (await readdir(this.#folder)).filter((file) => file.endsWith(SUFFIX))) {
       const text = await readIfThere(join(this.#folder, name));
@@ -59,7 +59,7 @@ export class TableFiles {
     return this.#kept.get(service)?.table;
   }
 
-  /** What became of a table, the last change first. */
+  /** Returns the changes to a service's table, newest first. */
   history(service: string): readonly TableChange[] {
     const kept = this.#kept.get(service);
     if (kept?.latest === undefined) return kept?.history ?? [];
@@ -70,9 +70,9 @@ export class TableFiles {
   }
 
   /**
-   * @param reason of the change, for people
-   * @param changes how instances are told what has changed, if that is not much
-   * @throws OperationError when another table has been published meanwhile
+   * @param reason a description of the change
+   * @param changes the delta as it is sent to the instances, if it is small
+   * @throws OperationError when another table has been published in the meantime
    */
   async publish(table: OwnerTable, reason: string, changes?: string): Promise<void> {
     const published = this.#publishing.then(() => this.#publish(table, reason, changes));

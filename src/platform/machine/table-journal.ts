@@ -1,7 +1,7 @@
 /**
- * The tables since one was written whole, a line each with what it changes. Nobody waits for the disk: they mean something
- * only to processes of this machine, which all end with it. So a power cut may take the last lines, or leave a part of one,
- * which counts for nothing; whoever opens a journal only reads it, and begins a new one with its first table.
+ * The journal of owner table deltas since the last full write, one on each line. Writes are not synced, because the
+ * tables only matter to processes on this machine, which all die with it. A power cut may therefore lose the last lines
+ * or leave a partial one, which is ignored. An existing journal is only read, and the first new table starts a new one.
  */
 import { appendFile } from 'node:fs/promises';
 import { copiedTable, isCopied, toldTable, type CopiedTable } from '../../routing/hand-over/copied-table.ts';
@@ -10,21 +10,21 @@ import type { TableChange } from '../../routing/table-history.ts';
 import { applyChanges } from '../../protocol/table-changes.ts';
 import { readIfThere, removeFile } from '../../base/files.ts';
 
-/** To read so many takes less than a second; to write a table whole now and then costs hardly anything. */
+/** Replaying this many deltas takes less than a second, and an occasional full write is cheap. */
 const MOST_TABLES = 256;
 
 type Why = Pick<TableChange, 'at' | 'reason'>;
 
 export class TableJournal {
   readonly #path: string;
-  /** How many tables may still be added. */
+  /** The number of deltas that may still be appended. */
   #room = 0;
 
   constructor(path: string) {
     this.#path = path;
   }
 
-  /** The tables that follow this one, which was written whole. */
+  /** Returns the tables that follow the fully written table `whole`. */
   async read(whole: OwnerTable): Promise<(Why & { readonly table: CopiedTable })[]> {
     const found: (Why & { readonly table: CopiedTable })[] = [];
     if (!isCopied(whole)) return found;
@@ -34,7 +34,7 @@ export class TableJournal {
       if (entry === undefined) break;
       const { at, reason, table } = entry;
       const next = applyChanges(known, table);
-      // Lines from before the whole table are left when a controller ends just after that was written.
+      // Lines older than the full table remain if a controller died right after writing it.
       if (next === undefined) continue;
       found.push({ at, reason, table: copiedTable(next) });
       known = next;
@@ -42,26 +42,29 @@ export class TableJournal {
     return found;
   }
 
-  /** False when the next table is to be written whole. @param changes JSON, as instances are told them */
+  /**
+   * Appends a delta. Returns false if the table must be written in full instead.
+   * @param changes the delta's JSON, as it is sent to the instances
+   */
   async add(changes: string, why: Why): Promise<boolean> {
     if (this.#room === 0) return false;
     const line = `${JSON.stringify(why).slice(0, -1)},"table":${changes}}\n`;
     const room = this.#room - 1;
-    // Behind a part of a line nothing more may be added.
+    // If the append fails, it may leave a partial line, after which nothing more may be appended.
     this.#room = 0;
     await appendFile(this.#path, line, { mode: 0o600 });
     this.#room = room;
     return true;
   }
 
-  /** A table has been written whole: what was written before it is not needed any more. */
+  /** Starts a new journal after a full write. */
   async begin(): Promise<void> {
     await removeFile(this.#path);
     this.#room = MOST_TABLES;
   }
 }
 
-/** Undefined for the end, and for what was written in part. */
+/** Returns undefined for the empty last line and for a partial one. */
 function parse(line: string): (Why & { readonly table: unknown }) | undefined {
   try {
     return JSON.parse(line) as Why & { readonly table: unknown };

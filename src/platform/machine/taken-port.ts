@@ -1,9 +1,9 @@
-/** Ports that an application was to have and that somebody else listens on. */
+/** Detects that another program is listening on one of the application's ports. */
 import { portHolder } from './port-holder.ts';
 import { isFree } from './ports.ts';
 import type { ProcessRecord } from './process-record.ts';
 
-/** The first of the ports that is in use, in a sentence without its full stop; undefined when all are free. */
+/** Describes the first port that is in use, without a final period. Returns undefined if all are free. */
 export async function takenPort(host: string, ports: readonly number[]): Promise<string | undefined> {
   for (const port of ports) {
     if (await isFree(host, port)) continue;
@@ -13,7 +13,7 @@ export async function takenPort(host: string, ports: readonly number[]): Promise
   return undefined;
 }
 
-/** Whether its last process ended before it ever answered, which is what a port in use leads to. */
+/** Returns whether the process exited before it was ever ready, which is the symptom of a port conflict. */
 export function endedUnheard(record: ProcessRecord | undefined): record is ProcessRecord {
   return record?.exitedAt !== undefined && record.readyAt === undefined;
 }

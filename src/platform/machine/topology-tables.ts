@@ -1,4 +1,4 @@
-/** Refuses a change of the database's topology that its tables rule out, before any server restarts. */
+/** Rejects a topology change that the database's tables rule out, before any server restarts. */
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { UserError } from '../../base/errors.ts';
@@ -15,7 +15,10 @@ import { memberFolder } from './member-processes.ts';
 import { DATABASE } from './process-record.ts';
 import { leaseFolder, type StateFolder } from './state-folder.ts';
 
-/** Data that has the desired topology already is never refused. @throws UserError with each table and its fix */
+/**
+ * Data that already has the desired topology is never rejected.
+ * @throws UserError that lists each table and its fix
+ */
 export async function requireSafeTables({ database }: App, { state, shell }: Surroundings): Promise<void> {
   if (!hasSeveralServers(database)) return;
   const { present, data } = await presentData(state);
@@ -31,11 +34,11 @@ export async function requireSafeTables({ database }: App, { state, shell }: Sur
     );
 }
 
-/** The topology that the data has now, unless that is unknown, and the data folder of the primary. */
+/** Returns the data's current topology, if it is known, and the primary's data directory. */
 async function presentData(state: StateFolder): Promise<{ present: string | undefined; data: string }> {
   const folder = leaseFolder(state);
   const lease = existsSync(folder) ? await new FileLeaseStore(folder).read() : NO_LEASE;
-  // A member's data has a history, so it is not taken for a single server's when the lease is lost.
+  // A member's data has a history file, so it is not mistaken for a single server's when the lease is lost.
   const present = topologyOf(lease) ?? (existsSync(historyFile(state.database)) ? undefined : 'single');
   return { present, data: serverPaths(memberFolder(state, lease.primary ?? DATABASE)).data };
 }

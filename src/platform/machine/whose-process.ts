@@ -1,43 +1,46 @@
 /**
- * Whose a process is. A record of it is copied along with the folder, and so is no proof: the process itself says it.
- * The kernel follows the folder in which it stands, and the log that it writes to, wherever they are moved, and
- * knows when they were removed.
+ * Determines which state folder a process belongs to. Its record is no proof, because records are copied with the
+ * folder, so the process itself is inspected. The kernel tracks its working directory and log file when they are moved,
+ * and knows when they were deleted.
  */
 import { readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { StateFolder } from './state-folder.ts';
 
-/** Of this state folder, of one that lay in its place and was removed, of another one, or not to be seen. */
+/**
+ * The process belongs to this state folder, to a deleted one at the same path, or to another one, or it cannot be
+ * inspected.
+ */
 export type Whose = 'here' | 'removed' | 'elsewhere' | 'unknown';
 
-/** A folder that a process uses: where it stands, or where its output goes. */
+/** A process's working directory, or the folder of its log file. */
 export interface UsedFolder {
   readonly path: string;
-  /** It, or the file in it that is used, has been removed. */
+  /** Whether the folder, or the file in it, has been deleted. */
   readonly isRemoved: boolean;
-  /** It is this very folder, whatever path leads to it: one of the state folder, or the application's. */
+  /** Set if it is part of this state folder, or is this application's folder, whatever path leads to it. */
   readonly is?: 'state' | 'application';
 }
 
-/** What follows from the folders that a process uses, for a state folder at `root`. */
+/** Decides ownership from the folders that a process uses, for a state folder at `root`. */
 export function whoseBy(used: readonly UsedFolder[], root: string, hasRecord: boolean): Whose {
   if (used.some((folder) => folder.is === 'state')) return 'here';
   const homes = used.flatMap((folder) => homeOf(folder));
   const inApplication = used.some((folder) => folder.is === 'application');
   if (homes.some((home) => home.isRemoved && home.path === root))
-    // Somebody who removes a log alone does not remove the record.
+    // If the record still exists, only the log was deleted.
     return inApplication && hasRecord ? 'here' : 'removed';
   if (homes.length > 0) return 'elsewhere';
   return inApplication ? 'here' : 'unknown';
 }
 
-/** The state folder that a folder is part of, if it is part of one. */
+/** Returns the state folder that contains a folder, if any. */
 function homeOf({ path, isRemoved }: UsedFolder): { path: string; isRemoved: boolean }[] {
   const [, home] = /^(.*\/\.holdfast)(?:\/(?:logs|routing|database|database\/data))?$/.exec(path) ?? [];
   return home === undefined ? [] : [{ path: home, isRemoved }];
 }
 
-/** Whose the process `pid` is. `hasRecord`: the state folder has a record of it. */
+/** Returns the owner of the process `pid`. `hasRecord` says whether this state folder has a record of it. */
 export function whoseProcess(pid: number, state: StateFolder, hasRecord: boolean): Whose {
   const own = ownFolders(state);
   const used = [
@@ -47,13 +50,13 @@ export function whoseProcess(pid: number, state: StateFolder, hasRecord: boolean
   return whoseBy(used, realRoot(state), hasRecord);
 }
 
-/** The path of a state folder without symbolic links on the way, also when it is not there. */
+/** Returns a state folder's path with the symbolic links in its parents resolved, even if it does not exist. */
 export function realRoot({ root }: StateFolder): string {
   const exists = (path: string): string | undefined => {
     try {
       return realpathSync(path);
     } catch {
-      // Removed: what is above it may still be there.
+      // The folder was deleted, but its parent may still exist.
       return undefined;
     }
   };
@@ -62,7 +65,7 @@ export function realRoot({ root }: StateFolder): string {
   return join(folder, basename(root));
 }
 
-/** By their identity. */
+/** The application's own folders, by device and inode. */
 type OwnFolders = ReadonlyMap<string, 'state' | 'application'>;
 
 function ownFolders(state: StateFolder): OwnFolders {
@@ -89,14 +92,14 @@ function usedFolder(link: string, own: OwnFolders, folderOf: (path: string) => s
   return [{ path, isRemoved, ...(is === undefined ? {} : { is }) }];
 }
 
-/** What the kernel adds to the path of a file that is gone (proc(5)). */
+/** The suffix that the kernel adds to the path of a deleted file (proc(5)). */
 const REMOVED = ' (deleted)';
 
 function linkTarget(link: string): string | undefined {
   try {
     return readlinkSync(link);
   } catch {
-    // It has just ended, or was given rights of its own, which hides it.
+    // The process has just exited, or has gained privileges that hide it.
     return undefined;
   }
 }
@@ -106,7 +109,7 @@ function identityOf(path: string): string | undefined {
     const { dev, ino } = statSync(path, { bigint: true });
     return `${dev}:${ino}`;
   } catch {
-    // Not there, so no process uses it.
+    // The folder does not exist, so no process uses it.
     return undefined;
   }
 }

@@ -1,7 +1,7 @@
-/** Why an instance did not get ready, in words that lead to what is to be changed. Pure. */
+/** Explains why an instance did not become ready, and points to the setting to change. Pure. */
 
 /**
- * @param problem what its readiness path said last
+ * @param problem the result of its last readiness probe
  * @param heard the addresses that its processes listen on, such as `127.0.0.1:3000`
  */
 export function whyNotReady(

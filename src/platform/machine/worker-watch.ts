@@ -1,4 +1,4 @@
-/** Watches a worker, which can be asked nothing: it is ready once it has not ended for a moment. */
+/** Watches a worker, which cannot be probed. It is ready once it has kept running for a moment. */
 import type { HealthReport } from './health-watch.ts';
 import type { ProcessRecord } from './process-record.ts';
 import { CLEAN_EXIT, WORKER_STARTED_AFTER } from './worker-exit.ts';
@@ -9,7 +9,7 @@ export class WorkerWatch {
 
   constructor({ startedAt, lastExit }: ProcessRecord, onChange: () => void) {
     this.#report = { hung: false, since: startedAt };
-    // Otherwise an application whose workers exit every few seconds would hardly ever be ready.
+    // Without this, an application whose workers exit every few seconds would hardly ever be ready.
     const wait = lastExit === CLEAN_EXIT ? 0 : WORKER_STARTED_AFTER;
     const left = Math.max(0, Math.min(wait, startedAt + wait - Date.now()));
     this.#timer = setTimeout(() => {
@@ -22,7 +22,7 @@ export class WorkerWatch {
     return this.#report;
   }
 
-  /** Nothing in the file says more. */
+  /** A worker has no probe settings. */
   askBy(): void {}
 
   stop(): void {
