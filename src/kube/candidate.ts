@@ -1,6 +1,6 @@
 /**
- * A process that wants to lead: it looks at the lease, and creates, takes, renews or releases it, always
- * under the version that it saw. A write whose answer was lost is found out by looking again.
+ * A candidate in a leader election. It reads the Lease and creates, takes, renews or releases it, always with the
+ * version that it saw as a precondition. If a write's response is lost, the next read reveals the outcome.
  */
 import type { KubeClient } from './kube-client.ts';
 import { alreadyExists, isConflict } from './kube-error.ts';
@@ -26,13 +26,16 @@ export class Candidate {
     this.#claim = claim;
   }
 
-  /** Who held the lease when it was last seen; undefined when nobody did. */
+  /** The holder of the Lease when it was last read, if it had one. */
   get holder(): string | undefined {
     const holder = this.#seen?.lease?.spec?.holderIdentity;
     return holder === '' ? undefined : holder;
   }
 
-  /** One attempt to get or keep the lease, within `timeout` ms. @returns whether it is ours now */
+  /**
+   * Makes one attempt to acquire or renew the Lease within `timeout` ms.
+   * @returns whether this process now holds it
+   */
   async attempt(timeout: number, signal?: AbortSignal): Promise<boolean> {
     const bound = AbortSignal.any([
       AbortSignal.timeout(Math.max(0, Math.round(timeout))),
@@ -45,7 +48,7 @@ export class Candidate {
     return decision.do !== 'wait' && this.#write(decision, bound);
   }
 
-  /** Gives the lease up if it is still ours, so that nobody has to wait for its end. */
+  /** Releases the Lease if this process still holds it, so that others need not wait for it to expire. */
   async release(timeout: number): Promise<void> {
     const lease = this.#seen?.lease;
     if (lease?.spec?.holderIdentity !== this.#claim.identity) return;
@@ -54,11 +57,11 @@ export class Candidate {
     try {
       await this.#client.replace(releasedLease(lease, Date.now()), { signal });
     } catch (error) {
-      if (!isConflict(error)) throw error; // somebody else has it already
+      if (!isConflict(error)) throw error; // A conflict means that another candidate already has it.
     }
   }
 
-  /** The usual renewal is one write: nobody changes a lease that is ours. */
+  /** A renewal usually needs no read, because no other candidate changes a Lease that this one holds. */
   async #renewUnseen(signal: AbortSignal): Promise<boolean> {
     if (this.#seen?.lease?.spec?.holderIdentity !== this.#claim.identity) return false;
     return this.#write({ do: 'renew' }, signal);
@@ -76,7 +79,7 @@ export class Candidate {
       return true;
     } catch (error) {
       if (isConflict(error) || alreadyExists(error)) {
-        this.#seen = undefined; // as we remember it, it is no more
+        this.#seen = undefined; // The cached Lease is stale.
         return false;
       }
       throw error;

@@ -1,6 +1,6 @@
 /**
- * How to reach an API server and as whom. Credentials are asked for before every request, because service
- * account tokens and those of exec plugins are replaced while a process lives.
+ * The address of an API server and the credentials for it. Credentials are fetched before every request, because
+ * service account tokens and exec plugin tokens are rotated while a process runs.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,28 +8,28 @@ import { inUrl } from '../base/host-and-port.ts';
 import { UserError } from '../base/errors.ts';
 import { keptFor } from './kept-for.ts';
 
-/** Who we are: a bearer token, a client certificate, both or none. */
+/** A bearer token, a client certificate, both or neither. */
 export interface Credentials {
   readonly token?: string;
-  /** PEM, with its key. */
+  /** The PEM client certificate, which goes with `key`. */
   readonly certificate?: string;
   readonly key?: string;
 }
 
 export interface KubeConnection {
-  /** `https://host:port`, perhaps with a path before that of the API. */
+  /** `https://host:port`, optionally with a path prefix. */
   readonly server: string;
-  /** PEM; absent: the system's authorities. */
+  /** The CA certificate in PEM. The default is the system's trust store. */
   readonly authority?: string;
-  /** The name that the server's certificate must carry instead of the host's. */
+  /** The name to expect in the server's certificate instead of the host name. */
   readonly serverName?: string;
-  /** The certificate of the server is not checked, because the user said so. */
+  /** Skips the verification of the server's certificate, at the user's request. */
   readonly insecure?: boolean;
-  /** The URL of the proxy through which the server is reached. */
+  /** The URL of the proxy to connect through. */
   readonly proxy?: string;
-  /** Where the user works unless told otherwise. */
+  /** The default namespace. */
   readonly namespace: string;
-  /** `fresh`: the ones given before were refused (401), so nothing kept may be given again. */
+  /** `fresh` bypasses any cache, because the previous credentials were rejected with 401. */
   readonly credentials: (fresh?: boolean) => Promise<Credentials>;
 }
 
@@ -37,13 +37,13 @@ export interface KubeConnection {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** The kubelet replaces the token's file long before the token ends; ms. */
+/** How long a token is cached, in ms. The kubelet replaces the file long before the token expires. */
 const TOKEN_KEPT = 60_000;
 
 /**
- * The connection of a pod, by its service account.
+ * Returns the in-cluster connection of a pod's service account.
  * @param folder where the service account's files are mounted
- * @throws UserError when this process is not in a pod, or its pod has no service account token
+ * @throws UserError outside of a pod, or if the pod has no service account token
  */
 export async function inClusterConnection(
   env: Environment,

@@ -1,6 +1,6 @@
 /**
- * One HTTP exchange with the API server, bounded by a timeout and an AbortSignal. Whatever ends it early
- * (the signal, the timeout, the network) is the error of every wait on it, and its socket is gone then.
+ * One HTTP request to the API server, bounded by a timeout and an AbortSignal. If the signal, the timeout or the
+ * network ends it early, every pending wait fails with that error and the socket is destroyed.
  */
 import http from 'node:http';
 import https from 'node:https';
@@ -14,22 +14,25 @@ export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
   readonly signal?: AbortSignal | undefined;
-  /** Until the whole answer is there; for a stream until its headers are there. Default REQUEST_TIMEOUT. */
+  /** The timeout for the whole response, or for the headers of a stream. The default is REQUEST_TIMEOUT. */
   readonly timeoutMs?: number;
 }
 
 export interface ExchangeRequest extends RequestOptions {
   readonly method: string;
-  /** Path and query. */
+  /** The path and query. */
   readonly path: string;
 }
 
-/** How long a request may take unless it says otherwise; ms. The API server's own bound is 60 s. */
+/** The default request timeout, in ms. The API server's own limit is 60 s. */
 export const REQUEST_TIMEOUT = 30_000;
 
-/** A peer that is silent this long (ms) is asked by TCP whether it is there; gone 10 s later if not. */
+/** The idle time in ms before TCP keepalive probes start. A dead peer is detected 10 s later. */
 const PROBE_AFTER = 10_000;
-/** An unused connection is closed after this (ms), long before the API server's 90 s would cut it in use. */
+/**
+ * An idle connection is closed after this many ms, well before the API server closes it at 90 s, possibly just as it is
+ * reused.
+ */
 const IDLE_TIMEOUT = 30_000;
 
 export function connectionPool({ server, proxy }: Pick<KubeConnection, 'server' | 'proxy'>): http.Agent {
@@ -39,7 +42,7 @@ export function connectionPool({ server, proxy }: Pick<KubeConnection, 'server' 
 }
 
 export class Exchange {
-  /** The answer's status and headers; its body has still to be read. */
+  /** Resolves with the status and headers. The body has still to be read. */
   readonly response: Promise<http.IncomingMessage>;
   readonly #server: string;
   readonly #request: http.ClientRequest;
@@ -63,7 +66,7 @@ export class Exchange {
       this.#request.once('response', resolve);
       this.#request.on('error', (error) => reject(this.explain(error)));
     });
-    this.response.catch(() => undefined); // whoever awaits it hears of it; a closed exchange has nobody
+    this.response.catch(() => undefined); // This avoids an unhandled rejection when a closed request has no caller waiting.
     this.#timer = setTimeout(() => {
       const seconds = String(timeout / 1000);
       this.#stop(new KubeUnreachable(`${this.#server} did not answer ${request.path} within ${seconds} s`));
@@ -73,7 +76,7 @@ export class Exchange {
     this.#request.end(request.body);
   }
 
-  /** From now on only the signal ends it. */
+  /** Cancels the timeout, so that only the signal ends the request. */
   disarm(): void {
     clearTimeout(this.#timer);
   }
@@ -94,14 +97,14 @@ export class Exchange {
     if (this.#stopped !== undefined) throw this.#stopped.reason;
   }
 
-  /** Frees what it holds. A connection whose answer was read to its end goes back to the pool. */
+  /** Releases its resources. A connection whose response was read completely returns to the pool. */
   close(): void {
     this.disarm();
     this.#signal?.removeEventListener('abort', this.#onAbort);
     this.#request.destroy();
   }
 
-  /** Why it really ended: a stopped request's own error says only that its socket is gone. */
+  /** Returns the real cause of a failure. An aborted request's own error only says that its socket is gone. */
   explain(error: unknown): unknown {
     if (this.#stopped !== undefined) return this.#stopped.reason;
     return error instanceof KubeUnreachable ? error : unreachable(this.#server, error);
@@ -113,7 +116,7 @@ export class Exchange {
   }
 }
 
-/** Not sent yet. */
+/** Creates the request without sending it. */
 export function openRequest(
   connection: KubeConnection,
   agent: http.Agent,
@@ -144,7 +147,7 @@ function contentLength(body: string | Buffer | undefined): http.OutgoingHttpHead
   return body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
 }
 
-/** Node gives an error without a message when several addresses of a host refused. */
+/** Node.js reports an error without a message when several addresses of a host refuse the connection. */
 function unreachable(server: string, cause: unknown): KubeUnreachable {
   const { message, code } = cause as NodeJS.ErrnoException;
   const why = message === '' ? String(code) : message;

@@ -1,4 +1,4 @@
-/** What a credential plugin is told of the cluster if it wants to know (`provideClusterInfo`). Pure. */
+/** Builds the cluster information for a credential plugin that sets `provideClusterInfo`. Pure. */
 import { defined } from '../base/defined.ts';
 import type { KubeConnection } from './connection.ts';
 import type { ClusterEntry } from './kubeconfig-file.ts';
@@ -6,10 +6,13 @@ import type { ClusterEntry } from './kubeconfig-file.ts';
 /** `spec.cluster` (https://kubernetes.io/docs/reference/config-api/client-authentication.v1/#client-authentication-k8s-io-v1-Cluster). */
 export type ExecCluster = Readonly<Record<string, unknown>>;
 
-/** The extension of a cluster in the kubeconfig that is for plugins. */
+/** The name of the kubeconfig cluster extension that is passed to plugins. */
 const FOR_PLUGINS = 'client.authentication.k8s.io/exec';
 
-/** As client-go does, gives the authority as data, also where it comes from a file, and only the proxy that the file names. */
+/**
+ * Like client-go, this inlines the CA certificate even if it comes from a file, and only passes a proxy that the
+ * kubeconfig names.
+ */
 export function execCluster(
   { extensions, ...cluster }: ClusterEntry,
   { server, authority, serverName }: Pick<KubeConnection, 'server' | 'authority' | 'serverName'>,

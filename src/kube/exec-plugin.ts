@@ -1,7 +1,7 @@
 /**
- * Credentials from a program that the kubeconfig names, as client-go asks for them
- * (https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins).
- * Kept until the time that the program gave, or until the API server refuses them.
+ * Gets credentials from an exec plugin in the kubeconfig, as client-go does
+ * (https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins). They are
+ * cached until they expire or the API server rejects them.
  */
 import { execFile } from 'node:child_process';
 import { z } from 'zod';
@@ -17,10 +17,10 @@ const VERSIONS: readonly string[] = [
   'client.authentication.k8s.io/v1beta1',
 ];
 
-/** How long a plugin may take; ms. It cannot ask the user anything. */
+/** The plugin's timeout, in ms. It cannot prompt the user. */
 const PLUGIN_TIMEOUT = 60_000;
 const LONGEST_OUTPUT = 1024 * 1024;
-/** Credentials are replaced this long (ms) before they end, so that none ends on its way. */
+/** Credentials are renewed this many ms before they expire, so that none expires in flight. */
 const MARGIN = 10_000;
 
 const ExecCredential = z.object({
@@ -34,7 +34,7 @@ const ExecCredential = z.object({
   }),
 });
 
-/** @throws UserError at once when the plugin's protocol is none that is spoken here */
+/** @throws UserError immediately if the plugin's API version is not supported */
 export function pluginCredentials(
   exec: ExecEntry,
   env: Environment,
@@ -72,7 +72,7 @@ function run(exec: ExecEntry, env: Environment, cluster: ExecCluster): Promise<s
         const hint = installHint === undefined ? '' : ` ${installHint}`;
         reject(new UserError(`The kubeconfig's plugin ${command} is not installed.${hint}`));
       } else {
-        // The error itself has the arguments, which can be secret.
+        // The error itself is not used, because it contains the arguments, which can be secret.
         const why = error.killed === true ? 'it took too long' : stderr.trim().slice(-1_000);
         reject(new OperationError(`The kubeconfig's plugin ${command} gave no credentials: ${why}`));
       }
@@ -105,6 +105,6 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return undefined; // the caller says what was expected, without the output, which holds secrets
+    return undefined; // The caller reports the error without the output, which contains secrets.
   }
 }

@@ -1,6 +1,6 @@
 /**
- * How a command in a container has ended, from the frames of its WebSocket (RFC 6455, 5.2). In `v4.channel.k8s.io` the first byte of a
- * message is its channel, and one channel carries a Status at the end. Pure.
+ * Reads the exit code of a command in a container from its WebSocket frames (RFC 6455, 5.2). In `v4.channel.k8s.io` the
+ * first byte of a message is its channel, and one channel carries a final Status. Pure.
  */
 import { valueAt } from '../base/raw-value.ts';
 
@@ -8,7 +8,7 @@ const STATUS_CHANNEL = 3;
 const CONTINUATION = 0;
 const BINARY = 2;
 
-/** Undefined when the command could not be started, or the connection has ended before it. */
+/** Returns undefined if the command could not be started, or the connection closed before it finished. */
 export function exitCodeIn(bytes: Buffer): number | undefined {
   const parts = messagesIn(bytes).flatMap((one) => (one[0] === STATUS_CHANNEL ? [one.subarray(1)] : []));
   const status = parsed(Buffer.concat(parts).toString());
@@ -28,7 +28,7 @@ function messagesIn(bytes: Buffer): Buffer[] {
   return messages.map((parts) => Buffer.concat(parts));
 }
 
-/** Those of a server have no mask. */
+/** Frames from a server are not masked. */
 function frameOf(bytes: Buffer): { opcode: number; payload: Buffer; rest: Buffer } | undefined {
   const [first = 0, short = 0] = bytes;
   const start = { 126: 4, 127: 10 }[short] ?? 2;

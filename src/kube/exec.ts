@@ -1,6 +1,7 @@
 /**
- * Runs a command in a container, by WebSocket (https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/,
- * connect GET requests to exec of Pod). What it writes is not read.
+ * Runs a command in a container over a WebSocket
+ * (https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/pod-v1/, connect GET requests to exec of
+ * Pod). Its output is discarded.
  */
 import { randomBytes } from 'node:crypto';
 import type http from 'node:http';
@@ -15,7 +16,7 @@ export interface ContainerCommand {
   readonly command: readonly string[];
 }
 
-/** Until it has ended; ms. */
+/** The timeout for the whole command, in ms. */
 const EXEC_TIMEOUT = 10_000;
 const KEY_BYTES = 16;
 
@@ -37,8 +38,9 @@ export function execRequest({ pod, container, command }: ContainerCommand): Exch
 }
 
 /**
- * Resolves when the server closes the connection, which it does once the command has ended.
- * @returns its exit code, if the server has told one. @throws KubeApiError
+ * Resolves when the server closes the connection, which it does once the command has exited.
+ * @returns the exit code, if the server reported one
+ * @throws KubeApiError
  */
 export async function untilClosed(request: http.ClientRequest, attempt: string): Promise<number | undefined> {
   const limit = AbortSignal.timeout(EXEC_TIMEOUT);

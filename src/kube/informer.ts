@@ -1,7 +1,7 @@
 /**
- * A copy of all objects of one type, kept up to date by list and watch. It survives everything that ends a
- * watch: it goes on from the last version it saw, lists again when that is no longer kept, and compares the
- * whole list now and then in case an event was lost. It never shows an older state after a newer one.
+ * An informer: a copy of all objects of one type, kept current by list and watch. When a watch ends, it resumes from
+ * the last resource version, lists again if that version has expired, and resyncs periodically in case an event was
+ * lost. It never shows an older state after a newer one.
  */
 import { restartDelay, type Backoff } from '../base/backoff.ts';
 import { isPutOff, KubeUnreachable } from './kube-error.ts';
@@ -12,15 +12,15 @@ import { pause } from './pause.ts';
 import { ObjectStore, type ChangeListener } from './object-store.ts';
 import { watch, type WatchEvent } from './watch.ts';
 
-/** All in ms. */
+/** All times are in ms. */
 export interface InformerPace {
-  /** The server ends a watch after a random time between half of this and this. */
+  /** The server closes a watch after a random time between half of this and this. */
   readonly watchLife: number;
-  /** A watch without any word, not even the bookmark that comes every minute, is given up. */
+  /** A watch is abandoned after this long without any event. Bookmarks normally arrive every minute. */
   readonly silence: number;
-  /** Everything is listed and compared again, at the end of the watch during which this has passed. */
+  /** The interval between full lists. A list that is due waits until the current watch ends. */
   readonly resync: number;
-  /** Between attempts while nothing is told. */
+  /** The backoff between attempts that deliver no event. */
   readonly delays: Backoff;
 }
 
@@ -33,9 +33,9 @@ export const INFORMER_PACE: InformerPace = {
 
 export interface InformerOptions extends Selector {
   readonly type: ResourceType;
-  /** From 0 to 1, for jitter. */
+  /** Returns a number from 0 to 1, for jitter. */
   readonly random: () => number;
-  /** What went wrong; it goes on by itself. Also gets what a listener throws. */
+  /** Receives errors, including those that listeners throw. The informer retries by itself. */
   readonly onError: (error: unknown) => void;
   readonly pace?: Partial<InformerPace>;
 }
@@ -47,11 +47,11 @@ export class Informer<T extends KubeObject> {
   readonly #store: ObjectStore<T>;
   readonly #synced = Promise.withResolvers<void>();
   #hasSynced = false;
-  /** The version up to which everything is known; undefined when only a list can tell. */
+  /** The resource version to resume from, or undefined if a list is needed. */
   #version: string | undefined;
   #listedAt = 0;
   #lastContact: number | undefined;
-  /** Whether the watch under way has told anything. */
+  /** Whether the current watch has delivered an event. */
   #fruitful = false;
   #problem: unknown;
 
@@ -60,10 +60,13 @@ export class Informer<T extends KubeObject> {
     this.#options = options;
     this.#pace = { ...INFORMER_PACE, ...options.pace };
     this.#store = new ObjectStore<T>(options.onError);
-    this.#synced.promise.catch(() => undefined); // an informer that is ended early may have nobody waiting
+    this.#synced.promise.catch(() => undefined); // This avoids an unhandled rejection when the informer is stopped before any caller waits.
   }
 
-  /** Settles with the first whole list, when all listeners have been told; rejects when ended before. */
+  /**
+   * Resolves after the first complete list has been delivered to all listeners. Rejects if the informer is stopped
+   * before that.
+   */
   get synced(): Promise<void> {
     return this.#synced.promise;
   }
@@ -72,17 +75,20 @@ export class Informer<T extends KubeObject> {
     return this.#hasSynced;
   }
 
-  /** When the API server last said anything, in ms since the epoch. Older than `silence`: a stale copy. */
+  /**
+   * The time of the last contact with the API server, in ms since the epoch. The copy is stale if this is older than
+   * `silence`.
+   */
   get lastContact(): number | undefined {
     return this.#lastContact;
   }
 
-  /** Why it is not up to date at present, as far as it knows. */
+  /** The error that currently keeps it from being up to date, if any. */
   get problem(): unknown {
     return this.#problem;
   }
 
-  /** By `namespace/name`, or `name` for what has no namespace. */
+  /** Returns an object by `namespace/name`, or by `name` if it is cluster-scoped. */
   get(key: string): T | undefined {
     return this.#store.get(key);
   }
@@ -91,12 +97,14 @@ export class Informer<T extends KubeObject> {
     return this.#store.all();
   }
 
-  /** Tells of every later change; undefined for an object that is gone. Gives the function that ends it. */
+  /**
+   * Calls `listener` for every later change, with undefined for a deleted object. Returns a function that unsubscribes.
+   */
   onChange(listener: ChangeListener<T>): () => void {
     return this.#store.onChange(listener);
   }
 
-  /** Works until the signal is aborted; fulfilled when it has ended, never rejected. */
+  /** Runs until the signal is aborted. It never rejects. */
   async start(signal: AbortSignal): Promise<void> {
     let failures = 0;
     while (!signal.aborted) {
@@ -110,7 +118,7 @@ export class Informer<T extends KubeObject> {
     this.#synced.reject(signal.reason);
   }
 
-  /** One watch, after a list where one is due; returns what went wrong. */
+  /** Runs one watch, after a list if one is due, and returns the error that ended it. */
   async #round(signal: AbortSignal): Promise<unknown> {
     this.#fruitful = false;
     try {
@@ -119,7 +127,7 @@ export class Informer<T extends KubeObject> {
       await this.#watch(this.#version ?? '', signal);
       return undefined;
     } catch (error) {
-      // What the server refused, or garbled, is not told again by a watch from the same version.
+      // After a rejection or a malformed event, a watch from the same version would fail again.
       if (!(error instanceof KubeUnreachable) && !isPutOff(error)) this.#version = undefined;
       return error;
     }
@@ -179,7 +187,7 @@ export class Informer<T extends KubeObject> {
     this.#options.onError(problem);
   }
 
-  /** Nothing after a watch that told something; longer and longer, with jitter, while rounds tell nothing. */
+  /** There is no delay after a productive watch. Otherwise it backs off exponentially, with jitter. */
   #delay(failures: number): number {
     return restartDelay(failures, this.#pace.delays) * (0.5 + this.#options.random() / 2);
   }

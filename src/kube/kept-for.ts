@@ -1,12 +1,9 @@
-/**
- * A value that is costly to get, kept for a while. Those who ask at the same time get the same attempt; a
- * failed attempt is not kept.
- */
+/** Caches an expensive value for a limited time. Concurrent callers share one attempt, and a failure is not cached. */
 
 /**
- * @param kept how long a value is good, in ms; or how to tell from the value until when it is (ms of `now`)
- * @param now a clock in ms
- * @returns a function that gives the value; called with true it makes a new one whatever is kept
+ * @param kept the lifetime in ms, or a function that returns a value's expiry time on the `now` clock
+ * @param now returns the time in ms
+ * @returns a getter, which bypasses the cache when it is called with true
  */
 export function keptFor<T>(
   kept: number | ((value: T) => number),

@@ -1,13 +1,13 @@
 /**
- * A queue of keys to look at, as client-go's workqueue: a key that is added many times before its turn is
- * looked at once; one key is never looked at twice at the same time; a failure is tried again, later each
- * time. A key that is neither waiting, nor under way, nor failing takes no memory.
+ * A work queue of keys, like client-go's workqueue. A key that is added many times before its turn is processed once, a
+ * key is never processed concurrently with itself, and a failure is retried with backoff. A key that is not queued, in
+ * progress or failing uses no memory.
  */
 import { restartDelay, type Backoff } from '../base/backoff.ts';
 
-/** Time as the queue needs it; ms. */
+/** The clock that the queue uses, in ms. */
 export interface Timers {
-  /** @returns the function that takes it back */
+  /** @returns a function that cancels the timer */
   after(ms: number, callback: () => void): () => void;
   now(): number;
 }
@@ -21,15 +21,15 @@ export const SYSTEM_TIMERS: Timers = {
 };
 
 export interface KeyedQueueOptions {
-  /** Looks at one key. What it throws makes the queue come back to the key. */
+  /** Processes one key. If it throws, the key is retried. */
   readonly work: (key: string, signal: AbortSignal) => Promise<void>;
-  /** How many keys are looked at side by side; default 1. */
+  /** The number of keys that are processed concurrently. The default is 1. */
   readonly concurrency?: number;
   readonly onError: (key: string, error: unknown) => void;
   readonly timers?: Timers;
 }
 
-/** Before a key that failed is looked at again. */
+/** The backoff for a failed key. */
 const RETRY: Backoff = { first: 5, most: 30_000 };
 
 interface Later {
@@ -40,7 +40,7 @@ interface Later {
 export class KeyedQueue {
   readonly #options: KeyedQueueOptions;
   readonly #timers: Timers;
-  /** In the order of their turns. */
+  /** The queued keys, in order. */
   readonly #waiting = new Set<string>();
   readonly #working = new Map<string, Promise<void>>();
   readonly #later = new Map<string, Later>();
@@ -52,7 +52,7 @@ export class KeyedQueue {
     this.#timers = options.timers ?? SYSTEM_TIMERS;
   }
 
-  /** Keys that the queue knows in any way. */
+  /** The number of keys for which the queue holds any state. */
   get size(): number {
     const keys = [this.#waiting, this.#working, this.#later, this.#failures].flatMap((some) => [
       ...some.keys(),
@@ -60,14 +60,14 @@ export class KeyedQueue {
     return new Set(keys).size;
   }
 
-  /** To be looked at as soon as possible; if it is under way, once more after that. */
+  /** Queues a key. If it is being processed, it is processed once more afterwards. */
   add(key: string): void {
     if (this.#signal?.aborted === true) return;
     this.#waiting.add(key);
     this.#next();
   }
 
-  /** To be looked at in `ms`; of several such wishes for a key the earliest counts. */
+  /** Queues a key after `ms`. If a key is scheduled several times, the earliest time wins. */
   addAfter(key: string, ms: number): void {
     const at = this.#timers.now() + ms;
     const planned = this.#later.get(key);
@@ -80,7 +80,7 @@ export class KeyedQueue {
     this.#later.set(key, { at, cancel });
   }
 
-  /** Works until the signal is aborted; fulfilled when what was under way then has ended. */
+  /** Runs until the signal is aborted, and resolves when the work in progress has finished. */
   async run(signal: AbortSignal): Promise<void> {
     this.#signal = signal;
     this.#next();
@@ -104,7 +104,7 @@ export class KeyedQueue {
   }
 
   async #work(key: string, signal: AbortSignal): Promise<void> {
-    await Promise.resolve(); // what is added several times in one go is one wish
+    await Promise.resolve(); // Yielding first merges the adds of one tick.
     this.#waiting.delete(key);
     try {
       await this.#options.work(key, signal);
@@ -118,7 +118,7 @@ export class KeyedQueue {
   }
 
   #fail(key: string, error: unknown, signal: AbortSignal): void {
-    if (signal.aborted) return; // it was told to stop
+    if (signal.aborted) return; // The work was cancelled, so this is not a failure.
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
     this.addAfter(key, restartDelay(failures, RETRY));

@@ -1,8 +1,8 @@
 /**
- * The few verbs of the Kubernetes API that Holdfast needs
- * (https://kubernetes.io/docs/reference/using-api/api-concepts/). Every write can carry a precondition, by
- * `metadata.resourceVersion` (and `uid`) of the object: it is refused with a conflict if that has changed.
- * Objects are given without `managedFields`, but for what a list or watch asks for.
+ * A client for the few Kubernetes API verbs that Holdfast needs
+ * (https://kubernetes.io/docs/reference/using-api/api-concepts/). Every write can carry the object's
+ * `metadata.resourceVersion` and `uid` as a precondition, and fails with a conflict if they have changed. Objects are
+ * returned without `managedFields`, unless a list or watch asks for them.
  */
 import type { KubeConnection } from './connection.ts';
 import type { ExchangeRequest, RequestOptions } from './exchange.ts';
@@ -23,13 +23,13 @@ import { Transport, type RawResponse } from './transport.ts';
 
 export interface KubeClientOptions {
   readonly userAgent: string;
-  /** The name under which the fields that we set are known (server-side apply's field manager). */
+  /** The field manager name for server-side apply. */
   readonly manager: string;
 }
 
 export interface WriteOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Everything is checked, nothing is kept. */
+  /** Validates the write without persisting it. */
   readonly dryRun?: boolean;
 }
 
@@ -39,24 +39,24 @@ export interface PatchOptions extends WriteOptions {
 
 export interface RemoveOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Preconditions: only this object, only this version of it; otherwise a conflict. */
+  /** Preconditions. If the UID or the version differs, the result is a conflict. */
   readonly uid?: string;
   readonly resourceVersion?: string;
-  /** What becomes of its dependants; default Background: they are deleted after it. */
+  /** The deletion policy for dependents. The default, Background, deletes them afterwards. */
   readonly propagation?: 'Background' | 'Foreground' | 'Orphan';
   readonly gracePeriodSeconds?: number;
 }
 
-/** What became of an eviction: `refused` means that a PodDisruptionBudget does not allow it now. */
+/** The result of an eviction. `refused` means that a PodDisruptionBudget currently forbids it. */
 export type Eviction = 'evicted' | 'gone' | 'refused';
 
-/** For messages: `attempt` completes "Cannot ...". */
+/** The context for an error message. `attempt` completes "Cannot ...". */
 interface Attempt {
   readonly attempt: string;
   readonly type: ResourceType;
 }
 
-/** How an object is sent. */
+/** A write request. */
 interface Write<T> extends WriteOptions {
   readonly object: T;
   readonly method: string;
@@ -68,9 +68,9 @@ interface Write<T> extends WriteOptions {
 
 export class KubeClient {
   readonly #transport: Transport;
-  /** As in its options. */
+  /** The field manager name. */
   readonly manager: string;
-  /** Where the user works unless told otherwise. */
+  /** The default namespace. */
   readonly namespace: string;
   /** The API server's URL, for messages. */
   readonly server: string;
@@ -82,7 +82,7 @@ export class KubeClient {
     this.server = connection.server;
   }
 
-  /** @returns undefined when there is no such object; that its type is unknown is an error */
+  /** @returns undefined if the object does not exist; an unknown type is an error */
   async get<T extends KubeObject>(
     type: ResourceType,
     ref: ObjectRef,
@@ -98,7 +98,7 @@ export class KubeClient {
     }
   }
 
-  /** All objects of a type, in one namespace or everywhere, read in pages. */
+  /** Lists all objects of a type, in one namespace or in all, with pagination. */
   async list<T extends KubeObject>(
     type: ResourceType,
     selector: Selector = {},
@@ -109,7 +109,7 @@ export class KubeClient {
     );
   }
 
-  /** @throws KubeApiError (alreadyExists) when there is one of this name */
+  /** @throws KubeApiError (alreadyExists) when the name is taken */
   async create<T extends KubeObject>(object: T, options: WriteOptions = {}): Promise<T> {
     const type = typeOf(object);
     const path = collectionPath(type, object.metadata.namespace);
@@ -117,8 +117,8 @@ export class KubeClient {
   }
 
   /**
-   * Server-side apply: the fields given are ours, whoever had them; those given before and no longer are
-   * removed; all others stay (https://kubernetes.io/docs/reference/using-api/server-side-apply/).
+   * Does a forced server-side apply: it takes ownership of the given fields, removes those that it applied earlier and
+   * now omits, and leaves all others (https://kubernetes.io/docs/reference/using-api/server-side-apply/).
    */
   async apply<T extends KubeObject>(object: T, options: WriteOptions = {}): Promise<T> {
     const path = objectPath(typeOf(object), object.metadata);
@@ -127,19 +127,21 @@ export class KubeClient {
     return this.#write({ ...options, object, method: 'PATCH', path, query, contentType, verb: 'apply' });
   }
 
-  /** The whole object; `metadata.resourceVersion` should be there, or somebody's change is overwritten. */
+  /** Replaces the whole object. Without `metadata.resourceVersion`, it can overwrite a concurrent change. */
   async replace<T extends KubeObject>(object: T, options: WriteOptions = {}): Promise<T> {
     const path = objectPath(typeOf(object), object.metadata);
     return this.#write({ ...options, object, method: 'PUT', path, verb: 'replace' });
   }
 
-  /** As replace; only `status` counts. */
+  /** Like `replace`, for the `status` subresource. */
   async replaceStatus<T extends KubeObject>(object: T, options: WriteOptions = {}): Promise<T> {
     const path = objectPath(typeOf(object), object.metadata, 'status');
     return this.#write({ ...options, object, method: 'PUT', path, verb: 'replace the status of' });
   }
 
-  /** JSON merge patch (RFC 7386): null removes; `metadata.resourceVersion` in it is the precondition. */
+  /**
+   * Sends a JSON merge patch (RFC 7386). Null removes a field, and `metadata.resourceVersion` acts as a precondition.
+   */
   async mergePatch<T extends KubeObject>(
     type: ResourceType,
     ref: ObjectRef,
@@ -157,7 +159,7 @@ export class KubeClient {
     return readObject(await this.#transport.sendPatiently(request), { attempt, type }) as T;
   }
 
-  /** Deletes; that it is not there is fine. */
+  /** Deletes an object. It is not an error if the object does not exist. */
   async remove(type: ResourceType, ref: ObjectRef, options: RemoveOptions = {}): Promise<void> {
     const { signal, uid, resourceVersion, propagation = 'Background', gracePeriodSeconds } = options;
     const preconditions = { uid, resourceVersion };
@@ -167,7 +169,7 @@ export class KubeClient {
     if (status >= 300 && status !== 404) throw refusal(`delete ${named(type, ref)}`, status, answer, type);
   }
 
-  /** Asks for a pod's end as a drain does, so that disruption budgets are kept (policy/v1 Eviction). */
+  /** Evicts a pod as a node drain does, which respects disruption budgets (policy/v1 Eviction). */
   async evict(pod: ObjectRef & { readonly uid?: string }, signal?: AbortSignal): Promise<Eviction> {
     const path = objectPath(typeOf({ apiVersion: 'v1', kind: 'Pod' }), pod, 'eviction');
     const body = {
@@ -183,30 +185,33 @@ export class KubeClient {
     throw refusal(`evict pod ${keyOf(pod)}`, response.status, response.body);
   }
 
-  /** One request as it is, and its answer whatever its status. */
+  /** Sends a raw request and returns the response, whatever its status. */
   async raw(method: string, path: string, options: RequestOptions = {}): Promise<RawResponse> {
     return this.#transport.send({ ...options, method, path });
   }
 
-  /** As raw, but its answer as it comes. */
+  /** Like `raw`, with a streaming response. */
   async open(method: string, path: string, options: RequestOptions = {}): Promise<Response> {
     return this.#transport.open({ ...options, method, path });
   }
 
   /**
-   * What a path gives as it comes: logs, a watch. `onOpen` is called when the server has agreed.
+   * Streams a path, such as a log or a watch. `onOpen` is called when the server accepts the request.
    * @throws KubeApiError when the status is not 2xx
    */
   stream(path: string, signal?: AbortSignal, onOpen?: () => void): AsyncGenerator<Buffer, void> {
     return this.#transport.stream(path, { signal, onOpen });
   }
 
-  /** Runs a command in a container until it has ended, however it does. @returns its exit code, if that is known */
+  /**
+   * Runs a command in a container until it exits, successfully or not.
+   * @returns its exit code, if that is known
+   */
   async exec(command: ContainerCommand): Promise<number | undefined> {
     return this.#transport.exec(command);
   }
 
-  /** Closes unused connections. */
+  /** Closes idle connections. */
   close(): void {
     this.#transport.close();
   }

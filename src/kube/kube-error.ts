@@ -1,14 +1,14 @@
 /**
- * What can go wrong with the API server, as its callers tell it apart: it answered with a refusal
- * (KubeApiError), or there was no usable answer and so nobody knows what happened (KubeUnreachable).
+ * The two kinds of API failure that callers distinguish. With KubeApiError the server rejected the request. With
+ * KubeUnreachable there was no usable response, so the outcome is unknown.
  */
 import { OperationError } from '../base/errors.ts';
 import type { ResourceType } from './kube-object.ts';
 
-/** The parts of a `Status` object that are used (meta/v1). */
+/** The fields of a `Status` object (meta/v1) that are used. */
 export interface KubeStatus {
   readonly message?: string;
-  /** A word for programs: NotFound, AlreadyExists, Conflict, Expired, Forbidden, Invalid and others. */
+  /** A machine-readable reason, such as NotFound, AlreadyExists, Conflict, Expired, Forbidden or Invalid. */
   readonly reason?: string;
   readonly code?: number;
   readonly details?: {
@@ -24,7 +24,7 @@ export interface KubeStatus {
   };
 }
 
-/** The API server answered, and refused. */
+/** The API server rejected the request. */
 export class KubeApiError extends OperationError {
   /** The HTTP status. */
   readonly code: number;
@@ -41,7 +41,7 @@ export class KubeApiError extends OperationError {
   }
 }
 
-/** No usable answer came: a write may or may not have been done. `cause` has what was underneath. */
+/** There was no usable response, so a write may or may not have happened. `cause` has the underlying error. */
 export class KubeUnreachable extends OperationError {}
 
 function hasCode(error: unknown, code: number): error is KubeApiError {
@@ -53,43 +53,43 @@ export function isNotFound(error: unknown): error is KubeApiError {
   return hasCode(error, 404);
 }
 
-/** A precondition (resourceVersion, UID) did not hold: look again, plan again. */
+/** A precondition (resourceVersion or UID) failed. The caller should read and plan again. */
 export function isConflict(error: unknown): error is KubeApiError {
   return hasCode(error, 409) && error.reason === 'Conflict';
 }
 
-/** An object of this name exists already. */
+/** An object with this name already exists. */
 export function alreadyExists(error: unknown): error is KubeApiError {
   return hasCode(error, 409) && error.reason === 'AlreadyExists';
 }
 
-/** The version asked for is no longer kept: list again. */
+/** The requested resource version has expired. The caller should list again. */
 export function isGone(error: unknown): error is KubeApiError {
   return hasCode(error, 410);
 }
 
-/** The server has too much to do, and has not looked at what it was asked. */
+/** The server is overloaded and has not processed the request. */
 export function isPutOff(error: unknown): error is KubeApiError {
   return hasCode(error, 429);
 }
 
-/** A right is missing; the message says which, in the API server's words. */
+/** A permission is missing. The message has the API server's explanation. */
 export function isForbidden(error: unknown): error is KubeApiError {
   return hasCode(error, 403);
 }
 
-/** The namespace is being removed: nothing can be made in it any more. */
+/** The namespace is terminating, so nothing can be created in it. */
 export function isNamespaceEnding(error: unknown): error is KubeApiError {
   const causes = isForbidden(error) ? error.details?.causes : undefined;
   return causes?.some(({ reason }) => reason === 'NamespaceTerminating') ?? false;
 }
 
-/** Longest part of a server's message that is repeated. */
+/** The longest server message that is quoted, in characters. */
 const LONGEST_MESSAGE = 2_000;
 
 /**
- * The error for an answer that is not 2xx. Of an invalid Secret only the names of the wrong fields are
- * repeated: the API server's own message can quote a value.
+ * Returns the error for a non-2xx response. For an invalid Secret it only names the invalid fields, because the API
+ * server's message can quote a value.
  */
 export function refusal(attempt: string, code: number, body: Buffer, type?: ResourceType): KubeApiError {
   const status = readStatus(body, code);
@@ -114,13 +114,13 @@ function readStatus(body: Buffer, code: number): KubeStatus {
   return { message: text.trim() };
 }
 
-/** The JSON object in a text, or undefined when it is anything else. */
+/** Parses a JSON object, or returns undefined for anything else. */
 export function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     const value: unknown = JSON.parse(text);
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
     return isObject ? (value as Record<string, unknown>) : undefined;
   } catch {
-    return undefined; // not JSON: the caller says what it expected
+    return undefined; // The caller reports what it expected instead.
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What every Kubernetes object has, and the types of object that Holdfast uses with the address of each in
- * the API (https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris).
+ * The fields that all Kubernetes objects share, and the resource types that Holdfast uses with their API paths
+ * (https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris).
  */
 
 export interface OwnerReference {
@@ -17,11 +17,11 @@ export interface ObjectMeta {
   readonly namespace?: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** In an object that is written: the write is refused (409) unless this is the version in force. */
+  /** In a write, this is a precondition: the write fails with 409 unless it is the current version. */
   readonly resourceVersion?: string;
   readonly uid?: string;
   readonly generation?: number;
-  /** RFC 3339, as are all times. */
+  /** Like all timestamps, this is in RFC 3339 format. */
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
   readonly deletionGracePeriodSeconds?: number;
@@ -29,7 +29,7 @@ export interface ObjectMeta {
   readonly finalizers?: readonly string[];
 }
 
-/** Any object; interfaces of single kinds extend this one. */
+/** Any object. The interfaces of specific kinds extend this one. */
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -44,7 +44,7 @@ export interface ResourceType {
   readonly namespaced: boolean;
 }
 
-/** Names one object of a type; `namespace` is absent for a type that is not namespaced. */
+/** Identifies one object of a type. `namespace` is absent for a cluster-scoped type. */
 export interface ObjectRef {
   readonly namespace?: string | undefined;
   readonly name: string;
@@ -101,7 +101,10 @@ export const RESOURCE_TYPES = {
   ),
 } as const satisfies Record<string, ResourceType>;
 
-/** The type of an object. @throws Error for a type that is not in RESOURCE_TYPES: that is a bug */
+/**
+ * Returns an object's resource type.
+ * @throws Error for a type that is not in RESOURCE_TYPES, which is a bug
+ */
 export function typeOf(object: Pick<KubeObject, 'apiVersion' | 'kind'>): ResourceType {
   const types: Readonly<Record<string, ResourceType>> = RESOURCE_TYPES;
   const type = Object.hasOwn(types, object.kind) ? types[object.kind] : undefined;
@@ -112,7 +115,8 @@ export function typeOf(object: Pick<KubeObject, 'apiVersion' | 'kind'>): Resourc
 }
 
 /**
- * The path of a type's collection: of one namespace, or, without one, of the cluster.
+ * Returns the path of a type's collection in one namespace, or in the whole cluster.
+ *
  * @example collectionPath(RESOURCE_TYPES.Pod, 'shop') // '/api/v1/namespaces/shop/pods'
  */
 export function collectionPath(type: ResourceType, namespace?: string): string {
@@ -122,19 +126,22 @@ export function collectionPath(type: ResourceType, namespace?: string): string {
   return `${root}${scope}/${type.plural}`;
 }
 
-/** The path of one object. @throws Error when the type is namespaced and no namespace is given: a bug */
+/**
+ * Returns the path of one object.
+ * @throws Error when a namespaced type has no namespace, which is a bug
+ */
 export function objectPath(type: ResourceType, { namespace, name }: ObjectRef, subresource?: string): string {
   if (type.namespaced && namespace === undefined) throw new Error(`${type.kind} ${name} needs a namespace`);
   const path = `${collectionPath(type, namespace)}/${encodeURIComponent(name)}`;
   return subresource === undefined ? path : `${path}/${subresource}`;
 }
 
-/** What an object is known by in an informer and a queue: `namespace/name`, or `name` without a namespace. */
+/** Returns an object's key in informers and queues: `namespace/name`, or `name` if it is cluster-scoped. */
 export function keyOf({ namespace, name }: ObjectRef): string {
   return namespace === undefined ? name : `${namespace}/${name}`;
 }
 
-/** The precondition of a write that it is about this version. */
+/** Returns the precondition that restricts a write to this version of the object. */
 export function versionOf({ metadata }: KubeObject): { resourceVersion?: string } {
   return metadata.resourceVersion === undefined ? {} : { resourceVersion: metadata.resourceVersion };
 }

@@ -1,5 +1,5 @@
 /**
- * The kubeconfig format as far as it is used here, and how several files make one
+ * Parses the part of the kubeconfig format that is used here, and merges several files
  * (https://kubernetes.io/docs/concepts/configuration/organize-cluster-access-kubeconfig/#merging-kubeconfig-files).
  */
 import { dirname, resolve } from 'node:path';
@@ -46,7 +46,7 @@ const User = z.object({
 
 const Context = z.object({ cluster: z.string(), user: text, namespace: text });
 
-/** A list of `{ name, [key]: value }`, of which entries without a usable value are an error. */
+/** Returns the schema for a list of `{ name, [key]: value }`, in which an entry without a valid value is an error. */
 function named<Shape extends z.ZodType>(
   key: string,
   shape: Shape,
@@ -77,7 +77,7 @@ export type ExecEntry = z.infer<typeof Exec>;
 export type UserEntry = z.infer<typeof User>;
 export type ContextEntry = z.infer<typeof Context>;
 
-/** Several files as one: what comes first counts. Relative paths in it are already absolute. */
+/** Several files merged, with the first definition winning. Relative paths have been made absolute. */
 export interface Kubeconfig {
   readonly currentContext: string | undefined;
   readonly clusters: ReadonlyMap<string, ClusterEntry>;
@@ -86,8 +86,8 @@ export interface Kubeconfig {
 }
 
 /**
- * Merges files given as path and text, in their order of precedence.
- * @throws UserError when one of them is not a kubeconfig; it never repeats what is in the file
+ * Merges files in their order of precedence.
+ * @throws UserError when one is not a kubeconfig; the message never quotes the file
  */
 export function mergeKubeconfigs(files: readonly { path: string; text: string }[]): Kubeconfig {
   const parsed = files.map(({ path, text }) => ({ path, file: readFile(path, text) }));
@@ -110,7 +110,7 @@ function readFile(path: string, text: string): z.infer<typeof File> {
   try {
     value = parse(text);
   } catch {
-    throw new UserError(`${path} is not YAML`); // the parser's own message quotes the file
+    throw new UserError(`${path} is not YAML`); // The parser's own message is dropped, because it quotes the file.
   }
   const result = File.safeParse(value ?? {});
   if (result.success) return result.data;
@@ -126,7 +126,7 @@ function absolute<T extends object>(entry: T, keys: readonly (keyof T)[], folder
   return { ...entry, ...(Object.fromEntries(paths) as Partial<T>) };
 }
 
-/** A plugin's command without a slash is looked for in PATH. */
+/** A plugin command without a slash is looked up in PATH, so it stays as it is. */
 function absoluteUser(user: UserEntry, folder: string): UserEntry {
   const { exec } = user;
   const isPath = exec?.command.includes('/') === true;

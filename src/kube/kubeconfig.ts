@@ -1,6 +1,6 @@
 /**
- * The connection that kubectl would use: from the files in KUBECONFIG, or ~/.kube/config, and a context in
- * them. What is not supported is refused by name, never ignored.
+ * Builds the connection that kubectl would use, from a context in the KUBECONFIG files or ~/.kube/config. An
+ * unsupported setting is rejected by name, never ignored.
  */
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -22,14 +22,17 @@ import { checkedProxy, proxyFor } from './proxy.ts';
 
 export interface KubeconfigOptions {
   readonly env: Environment;
-  /** Default: the current context of the files. */
+  /** The default is the kubeconfig's current context. */
   readonly context?: string | undefined;
 }
 
-/** A file with a token is read again after this; ms. */
+/** How long a token file is cached, in ms. */
 const TOKEN_FILE_KEPT = 60_000;
 
-/** The name and the namespace of the context that is meant now. @throws UserError */
+/**
+ * Returns the name and namespace of the selected context.
+ * @throws UserError
+ */
 export async function kubeconfigContext({
   env,
   context,
@@ -57,7 +60,7 @@ async function readContext({
   return { config, ...chooseContext(config, context, paths.join(delimiter)) };
 }
 
-/** @throws UserError that says which file, context or entry is missing, wrong or not supported */
+/** @throws UserError that names the file, context or entry that is missing, invalid or unsupported */
 export async function kubeconfigConnection({ env, context }: KubeconfigOptions): Promise<KubeConnection> {
   const { config, name, entry } = await readContext({ env, context });
   const cluster = config.clusters.get(entry.cluster);
@@ -90,18 +93,18 @@ async function howToReach(
   return { server, ...defined({ authority, serverName, insecure, proxy }) };
 }
 
-/** Like kubectl, an empty text is none. */
+/** As in kubectl, an empty string counts as unset. */
 function given(text: string | undefined): string | undefined {
   return text === '' ? undefined : text;
 }
 
-/** Where kubectl looks for its configuration. */
+/** Returns the paths at which kubectl looks for its configuration. */
 export function kubeconfigPaths(env: Environment): string[] {
   const listed = (env['KUBECONFIG'] ?? '').split(delimiter).filter((path) => path !== '');
   return listed.length > 0 ? listed : [join(env['HOME'] ?? homedir(), '.kube', 'config')];
 }
 
-/** Like kubectl, does without files that are not there. */
+/** Like kubectl, this skips missing files. */
 async function readFiles(paths: readonly string[]): Promise<{ path: string; text: string }[]> {
   const files = await Promise.all(
     paths.map(async (path) => {
@@ -157,7 +160,7 @@ function checkedServer(server: string, context: string): string {
   throw new UserError(`The server of the context "${context}" is not a URL with https: ${server}`);
 }
 
-/** Like kubectl: data before file, tokenFile before token, both before a plugin. */
+/** The precedence is kubectl's: inline data before a file, tokenFile before token, and both before a plugin. */
 async function userCredentials(
   user: UserEntry,
   env: Environment,

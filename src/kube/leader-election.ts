@@ -1,7 +1,7 @@
 /**
- * Leading by a Lease, in turns with other processes. A leader's term ends, by its own monotonic clock,
- * before anybody else may begin one, so that being cut off or frozen does not make two that both believe it.
- * That is no fence: a request already on its way can still arrive, so every write keeps its precondition.
+ * Leader election with a Lease. A leader's term ends, by its own monotonic clock, before another can begin, so a
+ * partition or a pause never leaves two processes that both believe they lead. This is not fencing: a request in flight
+ * can still arrive late, so every write keeps its precondition.
  */
 import { Candidate } from './candidate.ts';
 import type { KubeClient } from './kube-client.ts';
@@ -11,27 +11,27 @@ import { Term } from './term.ts';
 
 export interface LeaderOptions {
   readonly namespace: string;
-  /** Of the Lease. */
+  /** The name of the Lease. */
   readonly name: string;
-  /** Different for every process, also for one that is started again. */
+  /** It must be unique for every process, including a restarted one. */
   readonly identity: string;
   readonly times?: LeaseTimes;
-  /** From 0 to 1: candidates do not all try at the same time. */
+  /** Returns a number from 0 to 1, for jitter between candidates. */
   readonly random: () => number;
-  /** An attempt that failed; it goes on by itself. */
+  /** Receives the error of a failed attempt, which is then retried. */
   readonly onError: (error: unknown) => void;
 }
 
 /**
- * What the leader does. `signal` is aborted when it has to stop; `stillLeading` tells it at once, also in a
- * process that was frozen: ask before each deed.
+ * The leader's work. `signal` is aborted when it must stop. `stillLeading` is accurate immediately, even after the
+ * process was paused, so check it before each action.
  */
 export type WhileLeading = (signal: AbortSignal, stillLeading: () => boolean) => Promise<void>;
 
 /**
- * Waits until it leads, then does `whileLeading`. After a lost term it waits for the next one. When
- * `whileLeading` ends by itself, or `signal` is aborted and it has ended, it gives the lease up and returns.
- * @throws what `whileLeading` throws, unless it had been told to stop
+ * Waits to become the leader and then runs `whileLeading`. After losing a term it campaigns again. When `whileLeading`
+ * returns by itself or after `signal` is aborted, it releases the Lease and returns.
+ * @throws whatever `whileLeading` throws, unless it had been told to stop
  */
 export async function lead(
   client: KubeClient,
@@ -56,7 +56,7 @@ interface Election extends LeaderOptions {
   readonly times: LeaseTimes;
 }
 
-/** @returns undefined when the signal was aborted before it led */
+/** @returns undefined if the signal was aborted before it became the leader */
 async function campaign(election: Election, signal: AbortSignal): Promise<Term | undefined> {
   const { candidate, times, random, onError } = election;
   while (!signal.aborted) {
@@ -71,7 +71,10 @@ async function campaign(election: Election, signal: AbortSignal): Promise<Term |
   return undefined;
 }
 
-/** One term. @returns whether it was lost while we were to go on */
+/**
+ * Serves one term.
+ * @returns whether the term was lost although the work should continue
+ */
 async function serve(
   election: Election,
   term: Term,
@@ -87,7 +90,7 @@ async function serve(
     await whileLeading(term.signal, () => term.isGoingOn());
     return term.isLost() && !signal.aborted;
   } catch (error) {
-    if (term.isGoingOn()) throw error; // who was told to stop may end by an error
+    if (term.isGoingOn()) throw error; // Work that was told to stop may end with an error.
     return !signal.aborted;
   } finally {
     done.abort();
@@ -97,7 +100,9 @@ async function serve(
   }
 }
 
-/** Also while the work of a stopped term winds up: the next leader is not to begin before that. */
+/**
+ * Renewal continues while the work of a stopped term winds down, because the next leader must not start before that.
+ */
 async function keepRenewing(election: Election, term: Term, done: AbortSignal): Promise<void> {
   const { candidate, times, identity, onError } = election;
   while (!done.aborted && !term.isLost()) {
@@ -120,6 +125,6 @@ async function release({ candidate, times, onError }: Election, term: Term): Pro
   try {
     await candidate.release(times.renewDeadline);
   } catch (error) {
-    onError(error); // the others wait for its end then
+    onError(error); // The other candidates then wait for the Lease to expire.
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What a candidate does with the lease it sees (coordination.k8s.io/v1). Clocks of two machines are never
- * compared: a lease has run out when *we* have seen it unchanged for its whole duration, by our own clock.
+ * Decides what a candidate does with the Lease that it sees (coordination.k8s.io/v1). The clocks of two machines are
+ * never compared: a Lease has expired when this process has seen it unchanged for its whole duration, by its own clock.
  */
 import type { KubeObject } from './kube-object.ts';
 
@@ -8,26 +8,26 @@ export interface Lease extends KubeObject {
   readonly spec?: {
     readonly holderIdentity?: string;
     readonly leaseDurationSeconds?: number;
-    /** RFC 3339 with exactly six digits after the point. */
+    /** RFC 3339 with exactly six fractional digits. */
     readonly acquireTime?: string;
     readonly renewTime?: string;
     readonly leaseTransitions?: number;
   };
 }
 
-/** All in ms: `duration` > `renewDeadline` > `retry`. */
+/** All times are in ms, and `duration` > `renewDeadline` > `retry`. */
 export interface LeaseTimes {
-  /** Others wait this long after the last renewal that they saw. */
+  /** How long other candidates wait after the last renewal that they saw. */
   readonly duration: number;
-  /** A leader stops this long after it began its last renewal that worked. */
+  /** A leader stops this long after the start of its last successful renewal. */
   readonly renewDeadline: number;
-  /** Between attempts. */
+  /** The interval between attempts. */
   readonly retry: number;
 }
 
 export const LEASE_TIMES: LeaseTimes = { duration: 15_000, renewDeadline: 10_000, retry: 2_000 };
 
-/** The lease as last read, and since when (ms of a monotonic clock) it has been seen in this version. */
+/** The Lease as last read, and since when it has had this version, in ms on a monotonic clock. */
 export interface SeenLease {
   readonly lease: Lease | undefined;
   readonly since: number;
@@ -37,7 +37,7 @@ export type LeaseDecision =
   | { readonly do: 'create' | 'renew' | 'take' }
   | { readonly do: 'wait'; readonly holder: string };
 
-/** `now` is of the same clock as `since`. */
+/** `now` must be from the same clock as `since`. */
 export function decide({ lease, since }: SeenLease, identity: string, now: number): LeaseDecision {
   if (lease === undefined) return { do: 'create' };
   const holder = lease.spec?.holderIdentity ?? '';
@@ -47,7 +47,7 @@ export function decide({ lease, since }: SeenLease, identity: string, now: numbe
   return { do: 'wait', holder };
 }
 
-/** Remembers since when the version has been the same. */
+/** Records a read, and keeps `since` if the version is unchanged. */
 export function seen(before: SeenLease | undefined, lease: Lease | undefined, now: number): SeenLease {
   const version = lease?.metadata.resourceVersion;
   const isSame = before !== undefined && before.lease?.metadata.resourceVersion === version;
@@ -61,7 +61,10 @@ export interface LeaseClaim {
   readonly times: LeaseTimes;
 }
 
-/** The lease held by us. `at` (ms since the epoch) is for those who read it; nobody decides by it. */
+/**
+ * Returns the Lease with this process as its holder. `at` (ms since the epoch) is informational, and no decision
+ * depends on it.
+ */
 export function heldLease(before: Lease | undefined, claim: LeaseClaim, at: number): Lease {
   const { namespace, name, identity, times } = claim;
   const { holderIdentity, acquireTime, leaseTransitions = 0, ...rest } = before?.spec ?? {};
@@ -82,13 +85,13 @@ export function heldLease(before: Lease | undefined, claim: LeaseClaim, at: numb
   };
 }
 
-/** The lease given up: the next candidate takes it at once. */
+/** Returns the released Lease, which the next candidate can take immediately. */
 export function releasedLease(held: Lease, at: number): Lease {
   const spec = { ...held.spec, holderIdentity: '', leaseDurationSeconds: 1, renewTime: microTime(at) };
   return { ...held, spec };
 }
 
-/** Kubernetes' MicroTime, which wants six digits. */
+/** Formats a Kubernetes MicroTime, which needs six fractional digits. */
 function microTime(at: number): string {
   return new Date(at).toISOString().replace('Z', '000Z');
 }

@@ -1,6 +1,6 @@
 /**
- * Why a user is where they are: the owner by the table, and the pin that wins over it while the
- * session that it stands for is in use.
+ * Explains why a user is routed to an instance. The owner table names an owner, and a sticky session overrides it while
+ * the session is in use.
  */
 import { defined } from '../base/defined.ts';
 import { UserError } from '../base/errors.ts';
@@ -16,39 +16,39 @@ import { whatIf, type WhatIf } from './what-if.ts';
 export interface Explanation {
   readonly key: string;
   readonly slot: number;
-  /** Epoch of the table that this is about. */
+  /** The epoch of the table that was consulted. */
   readonly epoch: number;
-  /** Instance that the table names; undefined when nobody owns the slot. */
+  /** The instance that the table names, or undefined if the slot has no owner. */
   readonly owner: string | undefined;
-  /** Instance that has a copy of the session and takes over; where there are such. */
+  /** With handoff, the backup owner, which has a replica of the session. */
   readonly second?: string;
-  /** Instance that gets the user's next request; undefined means 503. */
+  /** The instance that gets the user's next request. Undefined means 503. */
   readonly servedBy: string | undefined;
   readonly pinned: boolean;
-  /** One sentence for people. */
+  /** A one-sentence explanation. */
   readonly reason: string;
-  /** What became of the slot, the last move first, as far back as is known. */
+  /** The known moves of the slot, newest first. */
   readonly moves: readonly SlotMove[];
-  /** What would become of it, where that was asked. */
+  /** The predicted effect of the requested changes, if any were given. */
   readonly whatIf?: WhatIf;
 }
 
-/** What is known of a user besides the table. */
+/** The inputs of an explanation other than the table. */
 export interface Known {
-  /** The instance that the router has the user's session at, if any. */
+  /** The instance that the user's sticky session points to, if any. */
   readonly pin?: string | undefined;
-  /** How long that instance may keep its users yet, if it is leaving; ms. */
+  /** If that instance is draining, its remaining drain time in ms. */
   readonly leavesIn?: number | undefined;
   readonly history?: readonly TableChange[];
-  /** What is asked: instances that are added (`+1`) or removed (`-login-2`). */
+  /** Hypothetical changes: instances that are added (`+1`) or removed (`-login-2`). */
   readonly changes?: readonly string[];
-  /** Users with a session by instance, as far as is known. */
+  /** The number of users with a session on each instance, if it is known. */
   readonly users?: Readonly<Record<string, number>>;
 }
 
 /**
- * The service with sessions that a question about a user is about; the only one if none is named.
- * @throws UserError when there is none of that name, or it has to be said which
+ * Returns the stateful service to explain: the named one, or the only one.
+ * @throws UserError when there is no such service, or the choice is ambiguous
  */
 export function statefulServiceOf({ services }: App, wanted: string | undefined): string {
   const names = services.filter((service) => service.stateful !== undefined).map(({ name }) => name);
@@ -65,7 +65,7 @@ export function statefulServiceOf({ services }: App, wanted: string | undefined)
   );
 }
 
-/** @throws UserError for a key that names nobody, and when what is asked about (`changes`) can't happen */
+/** @throws UserError for an empty key or an impossible change */
 export function explainKey(table: OwnerTable, key: string, known: Known = {}): Explanation {
   const { pin, history = [], changes = [], users = {} } = known;
   if (key === '') throw new UserError('an empty key names nobody: the router answers 400 to it');
@@ -111,12 +111,12 @@ function reasonOf(table: OwnerTable, slot: number, { pin, leavesIn }: Known): st
   return `the user has a session at ${pin} and stays there until it is idle; ${byTable}`;
 }
 
-/** A question about a user. */
+/** A request to explain one user's routing. */
 export interface UserQuestion {
   readonly key: string;
-  /** Needed when more than one service keeps sessions. */
+  /** Required when more than one service is stateful. */
   readonly service: string | undefined;
-  /** Instances that are added (`+1`) or removed (`-login-2`), if that is asked too. */
+  /** Hypothetical changes: instances that are added (`+1`) or removed (`-login-2`). */
   readonly changes: readonly string[];
 }
 
@@ -132,7 +132,7 @@ export interface KnownInstance {
   readonly leaveBy?: number;
 }
 
-/** How much longer an instance that leaves may keep its users; ms. */
+/** Returns the remaining drain time of an instance in ms, or undefined if it is not draining. */
 export function leavesIn(
   id: string | undefined,
   instances: readonly KnownInstance[],

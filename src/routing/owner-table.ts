@@ -1,8 +1,7 @@
 /**
- * Who owns which user. A key is hashed to one of 65,537 slots (a prime, as in Maglev's large table),
- * and a slot is owned by one instance or by nobody. The table is durable state: it is made once by the
- * controller, has an epoch that only grows, and every router works by the same one. A table is never
- * changed in place.
+ * The owner table, which maps users to instances. A user's key is hashed to one of 65,537 slots (a prime, as in
+ * Maglev's large table), and each slot has at most one owner. The table is durable state: the controller creates it
+ * once, its epoch only increases, and all routers use the same one. A table is never modified in place.
  */
 import { endianness } from 'node:os';
 import { z } from 'zod';
@@ -12,24 +11,24 @@ import type { TableKind } from '../app/model.ts';
 import { slotOf, SLOTS } from '../protocol/slot.ts';
 import { eachCommonStretch, eachStretch, lengthOf, slotsOf, type Stretch } from './stretch.ts';
 
-/** Value of a slot that nobody owns. */
+/** The value of a slot without an owner. */
 export const NOBODY = 0xffff;
 
 export interface OwnerTable {
   readonly service: string;
-  /** How it was made; `steady` when that is not said. */
+  /** The algorithm that built it. The default is `steady`. */
   readonly kind?: TableKind;
-  /** Grows by one with every change; the first table has 1. */
+  /** The version, which starts at 1 and increases with every change. */
   readonly epoch: number;
-  /** Instance ids. */
+  /** The instance ids. */
   readonly owners: readonly string[];
-  /** Of `owners`, in their order; where the next table follows from it, and not all are 1. */
+  /** The weights of `owners`. They are only stored if the next table depends on them and they are not all 1. */
   readonly weights?: readonly number[];
-  /** Per slot the index into `owners`, or `NOBODY`. Not to be written to. */
+  /** For each slot, an index into `owners`, or `NOBODY`. It must not be modified. */
   readonly slots: Uint16Array;
 }
 
-/** A table in JSON: `slots` is base64 of 65,537 little-endian 16-bit numbers (175 KB). */
+/** A table as JSON. `slots` is the base64 of 65,537 little-endian 16-bit numbers (175 KB). */
 export interface EncodedTable {
   readonly service: string;
   readonly kind?: TableKind;
@@ -49,17 +48,17 @@ const encodedTable = z.strictObject({
 });
 const base64 = z.object({ slots: z.base64() });
 
-/** The instance that owns a key; undefined when nobody does. */
+/** Returns the instance that owns a key, if any. */
 export function ownerOf(table: OwnerTable, key: string): string | undefined {
   return ownerOfSlot(table, slotOf(key));
 }
 
-/** The instance that owns a slot; undefined when nobody does. */
+/** Returns the instance that owns a slot, if any. */
 export function ownerOfSlot(table: OwnerTable, slot: number): string | undefined {
   return table.owners[table.slots[slot] ?? NOBODY];
 }
 
-/** How many slots each owner has, in the order of `owners`. */
+/** Returns the number of slots of each owner, in the order of `owners`. */
 export function slotCounts(table: Pick<OwnerTable, 'owners' | 'slots'>): number[] {
   const counts = table.owners.map(() => 0);
   eachStretch(table.slots, (place, from, to) => {
@@ -68,15 +67,15 @@ export function slotCounts(table: Pick<OwnerTable, 'owners' | 'slots'>): number[
   return counts;
 }
 
-/** The slots that have another owner in `after` than in `before`; no table means that nobody owned any. */
+/** Returns the slots whose owner differs between two tables. Without `before`, no slot had an owner. */
 export function changedSlots(before: OwnerTable | undefined, after: OwnerTable): number[] {
   return slotsOf(changedStretches(before, after));
 }
 
-/** The place of nobody and of no instance. */
+/** An index that matches neither an owner nor `NOBODY`. */
 const GONE = NOBODY - 1;
 
-/** As `changedSlots`. All slots of a stretch had the same owner. */
+/** Like `changedSlots`, but returns ranges. All slots of a range had the same owner. */
 export function changedStretches(before: OwnerTable | undefined, after: OwnerTable): Stretch[] {
   const { owners, slots } = before ?? { owners: [], slots: new Uint16Array(SLOTS).fill(NOBODY) };
   const numbers = new Map(after.owners.map((owner, place) => [owner, place]));
@@ -88,7 +87,7 @@ export function changedStretches(before: OwnerTable | undefined, after: OwnerTab
   return found;
 }
 
-/** How many slots have another owner in `after` than in `before`; no table means that nobody owned any. */
+/** Returns the number of slots whose owner differs between two tables. Without `before`, no slot had an owner. */
 export function movedSlots(before: OwnerTable | undefined, after: OwnerTable): number {
   return lengthOf(changedStretches(before, after));
 }
@@ -105,12 +104,12 @@ export function encodeTable(table: OwnerTable): EncodedTable {
   };
 }
 
-/** From numbers as this machine has them to numbers as they are stored, and back. */
+/** Converts between host byte order and the stored byte order, in either direction. */
 function littleEndian(bytes: Buffer): Buffer {
   return endianness() === 'LE' ? bytes : Buffer.from(bytes).swap16();
 }
 
-/** @throws OperationError when `value` is not a table in the form of `EncodedTable`. */
+/** @throws OperationError when `value` is not a valid `EncodedTable` */
 export function decodeTable(value: unknown): OwnerTable {
   const parsed = encodedTable.safeParse(value);
   if (!parsed.success) throw damaged(z.prettifyError(parsed.error), parsed.error);
@@ -131,7 +130,7 @@ export function decodeTable(value: unknown): OwnerTable {
   return { service, epoch, owners, slots, ...defined({ kind, weights }) };
 }
 
-/** What encodes to the same text is base64; to look at each character takes ten times as long. */
+/** Text that survives a round trip is valid base64. Checking each character would take ten times as long. */
 function bytesOf(slots: string): Buffer {
   const bytes = Buffer.from(slots, 'base64');
   const error = bytes.toString('base64') === slots ? undefined : base64.safeParse({ slots }).error;

@@ -1,6 +1,6 @@
 /**
- * What a change of an owner table, or several in a row, did to each slot: whose it was before, and whether its sessions
- * were lost with that. Pure; packed it is some kilobytes.
+ * Records what one or more successive table changes did to each slot: its previous owner, and whether its sessions were
+ * lost. A packed record takes a few kilobytes. Pure.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
 import { isCopied } from './hand-over/copied-table.ts';
@@ -9,23 +9,23 @@ import { SLOTS } from '../protocol/slot.ts';
 import { eachCommonStretch, type Stretch } from './stretch.ts';
 
 export interface SlotMoves {
-  /** Former owners; null is nobody. */
+  /** The previous owners. Null means no owner. */
   readonly owners: readonly (string | null)[];
-  /** The former owners from this index on had ended, and whoever had copies too: the sessions are lost. */
+  /** From this index on, the previous owner and its backup owner had both exited, so the sessions are lost. */
   readonly lostFrom: number;
-  /** By slot 0 for one that did not move, else 1 + the index into `owners`. */
+  /** For each slot, 0 if it did not move, and otherwise 1 + its index into `owners`. */
   readonly slots: Uint16Array;
 }
 
-/** As it is kept: the slots deflated, in base64. */
+/** The stored form, with the slots deflated and in base64. */
 export interface PackedMoves {
   readonly owners: readonly (string | null)[];
-  /** Without it nothing was lost. */
+  /** Absent if nothing was lost. */
   readonly lostFrom?: number | undefined;
   readonly slots: string;
 }
 
-/** Slots that went from one instance to another, or were lost, whoever has them now; null is nobody. */
+/** A number of slots that moved from one instance to another, or whose sessions were lost. Null means no owner. */
 export interface Flow {
   readonly from: string | null;
   readonly to: string | null;
@@ -33,7 +33,10 @@ export interface Flow {
   readonly lost?: boolean | undefined;
 }
 
-/** Undefined when nothing has changed for any slot. @param before undefined where nobody owned any */
+/**
+ * Returns undefined if no slot has changed.
+ * @param before undefined if no slot had an owner
+ */
 export function movesBetween(before: OwnerTable | undefined, after: OwnerTable): SlotMoves | undefined {
   const changed = changedStretches(before, after);
   if (before === undefined)
@@ -56,7 +59,7 @@ function marked(changed: readonly Stretch[], mark: (slot: number) => number): Ui
   return slots;
 }
 
-/** Whose a slot was, and whether its sessions were lost; undefined if it did not move. */
+/** Returns a slot's previous owner and whether its sessions were lost, or undefined if it did not move. */
 export function formerOwner(
   { owners, lostFrom, slots }: SlotMoves,
   slot: number,
@@ -65,7 +68,7 @@ export function formerOwner(
   return index === 0 ? undefined : { id: owners[index - 1] ?? null, lost: index > lostFrom };
 }
 
-/** An instance that came back under its name is another one: it has nothing of what the one before had in memory. */
+/** An instance that restarts under the same name counts as a different one, because it has lost its memory. */
 function lostSlots(before: OwnerTable, after: OwnerTable): number[] {
   if (!isCopied(before) || !isCopied(after)) return [];
   const gone = new Set(after.gone);
@@ -83,10 +86,10 @@ function lostSlots(before: OwnerTable, after: OwnerTable): number[] {
   return lost;
 }
 
-/** Two changes in a row as one, in which nothing was lost; undefined if a slot has moved in both. */
+/** Merges two successive changes without losses. Returns undefined if a slot moved in both. */
 export function joined(earlier: SlotMoves, later: SlotMoves): SlotMoves | undefined {
   const owners = [...new Set([...earlier.owners, ...later.owners])];
-  // By what stands in `slots`: 0 is for those that did not move.
+  // Maps the values in `slots` to the merged owners. 0 still means that the slot did not move.
   const indexes = ({ owners: own }: SlotMoves): number[] => [0, ...own.map((one) => owners.indexOf(one) + 1)];
   const [earlierIndexes, laterIndexes] = [indexes(earlier), indexes(later)];
   const slots = new Uint16Array(SLOTS);
@@ -99,7 +102,10 @@ export function joined(earlier: SlotMoves, later: SlotMoves): SlotMoves | undefi
   return hasMovedTwice ? undefined : { owners, lostFrom: owners.length, slots };
 }
 
-/** How many slots went from whom to whom, the largest numbers first. @param after the table that the moves led to */
+/**
+ * Returns the number of slots that moved between each pair of instances, largest first.
+ * @param after the table that the moves led to
+ */
 export function flowsOf({ owners, lostFrom, slots }: SlotMoves, after: OwnerTable): Flow[] {
   const counts = new Map<number, number>();
   eachCommonStretch(slots, after.slots, (former, owner, from, to) => {
@@ -128,7 +134,7 @@ export function packMoves(moves: SlotMoves): PackedMoves {
   return { owners, ...(hasLosses(moves) ? { lostFrom } : {}), slots: packed };
 }
 
-/** Undefined for what is damaged. */
+/** Returns undefined for corrupt data. */
 export function unpackMoves({ owners, lostFrom, slots }: PackedMoves): SlotMoves | undefined {
   try {
     const bytes = inflateSync(Buffer.from(slots, 'base64'), { maxOutputLength: SLOTS * 2 });

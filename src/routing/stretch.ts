@@ -1,15 +1,18 @@
-/** Most tables are a few long stretches of slots with the same owner. Whoever goes by those need not look at each slot. */
+/**
+ * Ranges of slots. Most tables consist of a few long ranges with the same owner, so working by range avoids visiting
+ * every slot.
+ */
 
-/** From one slot up to another, which is not part of it. */
+/** A range of slots. `to` is exclusive. */
 export interface Stretch {
   readonly from: number;
   readonly to: number;
 }
 
-/** So many values are compared one by one: to compare memory pays for long stretches only. */
+/** Up to this many values are compared one by one. A memory comparison only pays off for long ranges. */
 const SHORT = 64;
 
-/** The first place after `from` with another value, or `limit` if there is none before it. */
+/** Returns the first index after `from` with a different value, or `limit` if there is none before it. */
 export function stretchEnd(values: Uint16Array, from: number, limit = values.length): number {
   const near = Math.min(limit, from + SHORT);
   const end = scanned(values, from, near);
@@ -23,7 +26,10 @@ function scanned(values: Uint16Array, from: number, limit: number): number {
   return to;
 }
 
-/** A place of the stretch shortly before its end, found by halves: a range has one value if it equals itself moved by one. */
+/**
+ * Finds an index shortly before the end of the range by binary search. A span is constant if it equals itself shifted
+ * by one.
+ */
 function nearEnd(values: Uint16Array, from: number, limit: number): number {
   const bytes = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
   let [inside, last] = [from, limit - 1];
@@ -38,7 +44,7 @@ function nearEnd(values: Uint16Array, from: number, limit: number): number {
   return inside;
 }
 
-/** Calls `visit` for each stretch, in their order. */
+/** Calls `visit` for each range of equal values, in order. */
 export function eachStretch(
   values: Uint16Array,
   visit: (value: number, from: number, to: number) => void,
@@ -49,7 +55,7 @@ export function eachStretch(
   }
 }
 
-/** As `eachStretch`, for the stretches in which neither of two columns of the same length changes. */
+/** Like `eachRange`, for the ranges in which neither of two equally long arrays changes. */
 export function eachCommonStretch(
   first: Uint16Array,
   second: Uint16Array,
@@ -63,7 +69,7 @@ export function eachCommonStretch(
   });
 }
 
-/** Each slot of these stretches. */
+/** Lists every slot in these ranges. */
 export function slotsOf(stretches: readonly Stretch[]): number[] {
   const slots: number[] = [];
   for (const { from, to } of stretches) for (let slot = from; slot < to; slot += 1) slots.push(slot);

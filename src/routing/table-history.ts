@@ -1,7 +1,7 @@
 /**
- * What became of an owner table of late: one record a change, kept beside the table, the latest first. It is for people
- * who ask why a user is where they are; nothing is decided by it. Bounded: a record has its figures, and as long as
- * there is room also which slots moved, so that the last moves of one slot can be told.
+ * The recent history of an owner table: one record for each change, newest first, stored next to the table. It only
+ * serves to explain why a user is where they are, and no decision depends on it. Its size is bounded. Every record has
+ * its totals, and the newer ones also say which slots moved, so that one slot's last moves can be shown.
  */
 import { z } from 'zod';
 import { defined } from '../base/defined.ts';
@@ -19,31 +19,31 @@ import {
   type SlotMoves,
 } from './slot-moves.ts';
 
-/** So many changes are kept, */
+/** The number of changes that are kept. */
 const CHANGES_KEPT = 40;
-/** so many characters of what says which slots moved, the latest change's always, */
+/** The total size of the per-slot data that is kept, in characters. The latest change always keeps its data. */
 const CHARACTERS_KEPT = 64 * 1024;
-/** and so many lines of a change's figures. */
+/** The number of flows that are kept for each change. */
 const FLOWS_KEPT = 20;
-/** So soon after the one before a step belongs to the same change: busy slots are left alone for 10 s; ms. */
+/** A step within this many ms of the previous one belongs to the same change. Busy slots are postponed for 10 s. */
 const IN_A_ROW = 30_000;
 
 export interface TableChange {
-  /** Of the table that it led to. */
+  /** The epoch of the resulting table. */
   readonly epoch: number;
-  /** Of the first table of it, where it took several. */
+  /** The epoch of the first table, if the change took several. */
   readonly firstEpoch?: number | undefined;
-  /** Milliseconds since the epoch of 1970; of the last table. */
+  /** The time of the last table, in Unix ms. */
   readonly at: number;
-  /** For people; `{from}` and `{to}` in it are the instances that a slot went from and to. */
+  /** A description, in which `{from}` and `{to}` stand for a slot's previous and new owner. */
   readonly reason: string;
-  /** How many slots have another owner since. */
+  /** The number of slots that changed owner. */
   readonly moved: number;
-  /** How many slots' sessions are lost, whoever owns them since. */
+  /** The number of slots whose sessions were lost, whoever owns them now. */
   readonly lost?: number | undefined;
-  /** The largest ones. */
+  /** The largest flows. */
   readonly flows: readonly Flow[];
-  /** What became of each slot. */
+  /** The previous owner of each slot. */
   readonly former?: PackedMoves;
 }
 
@@ -51,13 +51,13 @@ export interface TableChange {
 export interface SlotMove extends Pick<TableChange, 'epoch' | 'firstEpoch' | 'at' | 'reason'> {
   readonly from: string | null;
   readonly to: string | null;
-  /** The sessions of the slot are lost; `to` may be an instance of the same name. */
+  /** Whether the slot's sessions were lost. `to` may then be a restarted instance with the same name. */
   readonly lost?: boolean;
 }
 
-/** Sessions that nobody has any more. */
+/** A loss of sessions. */
 export interface Loss extends Pick<TableChange, 'epoch' | 'at' | 'reason'> {
-  /** Whose sessions they were. */
+  /** The number of slots whose sessions were lost. */
   readonly slots: number;
 }
 
@@ -78,8 +78,8 @@ const tableHistory = z.array(
 );
 
 /**
- * The history with the change from `before` to `after`, if an owner has changed or sessions are lost. Changes in a row for
- * the same reason are one: slots are handed over in many steps.
+ * Adds the change from `before` to `after` to the history, if an owner has changed or sessions were lost. Successive
+ * changes with the same reason are merged, because a handoff takes many steps.
  */
 export function withChange(
   history: readonly TableChange[],
@@ -87,7 +87,7 @@ export function withChange(
   after: OwnerTable,
   why: Pick<TableChange, 'at' | 'reason'>,
 ): TableChange[] {
-  // What was recorded for a table that then did not come into force is not told.
+  // Records of tables that never became active are dropped.
   const earlier = history.filter(({ epoch }) => epoch < after.epoch);
   const moves = movesBetween(before, after);
   if (moves === undefined) return earlier;
@@ -98,7 +98,7 @@ export function withChange(
   return bounded([{ ...changeOf(whole, after, why), firstEpoch }, ...others]);
 }
 
-/** Undefined when the moves do not go on with the latest change. A loss stands for itself. */
+/** Returns undefined if the moves do not continue the latest change. A loss is never merged. */
 function joinedWith(
   latest: TableChange,
   moves: SlotMoves,
@@ -128,12 +128,12 @@ function changeOf(
   };
 }
 
-/** The latest moves of a slot, the last one first, as far back as is known. */
+/** Returns the known moves of a slot, newest first. */
 export function movesOf(history: readonly TableChange[], table: OwnerTable, slot: number): SlotMove[] {
   const moves: SlotMove[] = [];
   let to = ownerOfSlot(table, slot) ?? null;
   for (const { epoch, firstEpoch, at, reason, former } of history) {
-    // From here on it is not known where the slot was.
+    // Older records do not say where the slot was.
     if (former === undefined) break;
     const before = formerOwner(unpackMoves(former) ?? NO_MOVES, slot);
     if (before === undefined || epoch > table.epoch) continue;
@@ -159,21 +159,21 @@ function nameOf(id: string | null): string {
 
 const NO_MOVES: SlotMoves = { owners: [], lostFrom: 0, slots: new Uint16Array() };
 
-/** The last time that sessions were lost, as far back as is known. */
+/** Returns the most recent known loss of sessions. */
 export function latestLoss(history: readonly TableChange[]): Loss | undefined {
   for (const { epoch, at, reason, lost } of history)
     if (lost !== undefined) return { epoch, at, reason, slots: lost };
   return undefined;
 }
 
-/** A history as it was kept; what is damaged is as good as none, since nothing depends on it. */
+/** Parses a stored history. A corrupt one counts as empty, because nothing depends on it. */
 export function parseHistory(value: unknown): TableChange[] {
   const parsed = tableHistory.safeParse(value);
   if (!parsed.success) return [];
   return parsed.data.map(({ former, ...change }) => (former === undefined ? change : { ...change, former }));
 }
 
-/** As `parseHistory`, from JSON. */
+/** Like `parseHistory`, for JSON text. */
 export function parseHistoryText(text: string | undefined): TableChange[] {
   try {
     return parseHistory(JSON.parse(text ?? '[]'));

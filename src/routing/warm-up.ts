@@ -1,30 +1,31 @@
 /**
- * A new instance is filled by steps: it begins with a tenth of its share of the slots, and has all of it when it has been
- * ready for the time that it needs. Pure; how far it has come is read from the table in force, so that nobody who has
- * been given slots loses them because it was not ready for a moment.
+ * Slow start for new instances. An instance begins with a tenth of its share of the slots, and reaches its full share
+ * when it has been ready for the warm-up time. Its progress is read from the active table, so an instance does not lose
+ * slots because it was briefly unready. Pure.
  *
- * What always holds: while the same instances are there, no share of a new one shrinks and no slot moves that need not.
+ * Invariant: while the set of instances is unchanged, a new instance's share never shrinks and no slot moves
+ * unnecessarily.
  */
 import { slotCounts, type OwnerTable } from './owner-table.ts';
 import type { Member } from './tables/member.ts';
 
-/** The weight of who has its full share. */
+/** The weight of a fully warmed-up instance. */
 export const WARM = 10;
 
 /** An instance that may own slots. */
 export interface Candidate {
   readonly id: string;
-  /** How long it has been ready, in ms; undefined while it is not. */
+  /** How long it has been ready, in ms, or undefined if it is not ready. */
   readonly readyFor: number | undefined;
   /** How long it has been running, in ms. */
   readonly runsFor: number;
 }
 
 /**
- * The members of the next table, by the weights that they are to have now: 10 for who is warm. Whoever has as much as
- * anybody in the table in force is, and so are all where none of them has a slot. Who came first can't be warmer than
- * it has run for: all others are measured by it.
- * @param warmupMs how long a new instance takes; 0: all are warm
+ * Returns the members of the next table with their current weights, where 10 means warm. An instance that has as many
+ * slots as any other is warm, and all are warm if none has a slot yet. The oldest instance cannot be warmer than its
+ * run time allows, so the others are measured relative to it.
+ * @param warmupMs the warm-up time; with 0 all instances are warm
  */
 export function warmingMembers(
   table: OwnerTable | undefined,

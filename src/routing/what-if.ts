@@ -1,6 +1,6 @@
 /**
- * What would become of a user, and of all the others, if instances were added or removed: the table that would follow
- * from the one in force, made as the controller would make it. Pure.
+ * Predicts what would happen to one user, and to all others, if instances were added or removed. It builds the next
+ * table exactly as the controller would. Pure.
  */
 import { UserError } from '../base/errors.ts';
 import { counted } from '../base/format.ts';
@@ -11,36 +11,38 @@ import { movedSlots, ownerOfSlot, slotCounts, type OwnerTable } from './owner-ta
 import { SLOTS } from '../protocol/slot.ts';
 import { kindOf, makeTable } from './tables/make-table.ts';
 
-/** As many are asked about at most. */
+/** The most instances that one change may add. */
 const MOST_ADDED = 1_000;
 
 export interface WhatIf {
-  /** As they were asked about. */
+  /** The changes as they were given. */
   readonly changes: readonly string[];
-  /** Who would be members then. */
+  /** The resulting members. */
   readonly members: readonly string[];
-  /** Who would own the user's slot; undefined for nobody. */
+  /** The resulting owner of the user's slot, if any. */
   readonly owner: string | undefined;
-  /** Slots that would have another owner, and their share of all, 0 to 1. */
+  /** The number of slots that would change owner, and their fraction of all slots. */
   readonly movedSlots: number;
   readonly movedShare: number;
-  /** Users with a session at an instance that goes, or whose slot moves with it; undefined when it is not known. */
+  /**
+   * The number of users whose instance is removed or, with handoff, whose session moves. It is undefined if unknown.
+   */
   readonly users: number | undefined;
-  /** What that means for this user, and for the others. */
+  /** Sentences that describe the effect on this user and on the others. */
   readonly words: readonly string[];
 }
 
 export interface Question {
-  /** Such as `+1`, which adds instances, and `-login-2`, which removes one. */
+  /** For example, `+1` adds an instance and `-login-2` removes one. */
   readonly changes: readonly string[];
   readonly slot: number;
-  /** Where the user has a session, if that is at an instance of its own. */
+  /** The instance that the user's sticky session points to, if any. */
   readonly pin: string | undefined;
-  /** Users with a session by instance, as far as is known. */
+  /** The number of users with a session on each instance, if it is known. */
   readonly users: Readonly<Record<string, number>>;
 }
 
-/** @throws UserError for a change that is not one, or is about an instance that the table does not name */
+/** @throws UserError for a malformed change, or one that removes an instance that is not in the table */
 export function whatIf(table: OwnerTable, question: Question): WhatIf {
   const { changes, slot } = question;
   const members = membersAfter(table, changes);
@@ -80,8 +82,8 @@ function membersAfter(table: OwnerTable, changes: readonly string[]): string[] {
 }
 
 /**
- * Names as a machine gives them, which is none of an instance that is to go: it is there when the new one starts. On a
- * cluster they stand for names that are not known yet.
+ * Names new instances as a machine would. The names of removed instances are not reused, because those are still
+ * running when the new ones start. On Kubernetes the names are placeholders.
  */
 function withNew({ service, owners }: OwnerTable, members: readonly string[], count: number): string[] {
   if (count < 1 || count > MOST_ADDED)
@@ -99,7 +101,10 @@ function without(members: readonly string[], id: string): string[] {
   return members.filter((member) => member !== id);
 }
 
-/** Pinned users are affected when their instance goes; those of a service that hands over when their slot moves. */
+/**
+ * With sticky sessions, users are affected when their instance is removed. With handoff, they are affected when their
+ * slot moves.
+ */
 function affectedUsers(
   table: OwnerTable,
   next: OwnerTable,

@@ -1,4 +1,7 @@
-/** Asks every router that DNS names about one instance. Imports nothing but Node's own: memory is per pod. */
+/**
+ * Queries every router that DNS lists about one instance. It imports very little, because its memory is paid for in
+ * every pod.
+ */
 import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { request, type RequestOptions } from 'node:http';
@@ -6,24 +9,28 @@ import { errorCode } from '../../base/errors.ts';
 import { readAnswer, readSlots, type RouterAnswer } from './drain-verdict.ts';
 import type { DrainSettings } from '../../platform/kubernetes/objects/drain-settings.ts';
 
-/** The routers' state API; the same numbers as `PORTS.state` and `TOKEN_HEADER`, which would load more. */
+/** These duplicate `PORTS.state` and `TOKEN_HEADER`, because importing them would load more modules. */
 const STATE_PORT = 8081;
 const TOKEN_HEADER = 'x-holdfast-token';
-/** How long a router may take to answer; ms. */
+/** The request timeout, in ms. */
 const ANSWER_WITHIN = 3_000;
 
-/** What each router said, by address; undefined for no answer, whatever the reason: it is asked again. */
+/** Each router's response, by address. Undefined means that there was none for any reason, and the caller retries. */
 export type Answers<T> = ReadonlyMap<string, T | undefined>;
 
-/** Whether new users may come, and who is there. @throws what DNS or the token's file says */
+/**
+ * Asks each router whether the instance has users and can get new ones.
+ * @throws on a DNS failure or an unreadable token file
+ */
 export async function askState(settings: DrainSettings, signal: AbortSignal): Promise<Answers<RouterAnswer>> {
   const question = { method: 'GET', path: pathOf(settings), signal } as const;
   return askEach(settings, question, (reply) => readAnswer(bodyOf(reply)));
 }
 
 /**
- * Has the users go elsewhere. Where nobody listens there is no HAProxy, and one that is started is told by the others.
- * @throws what DNS or the token's file says
+ * Asks each router to release the instance's users. A refused connection counts as success, because that router is not
+ * running and will learn of the release from its peers.
+ * @throws on a DNS failure or an unreadable token file
  */
 export async function askRelease(settings: DrainSettings, signal: AbortSignal): Promise<Answers<true>> {
   const question = { method: 'POST', path: `${pathOf(settings)}/release`, signal } as const;
@@ -31,9 +38,9 @@ export async function askRelease(settings: DrainSettings, signal: AbortSignal): 
 }
 
 /**
- * Of how many slots the instance is owner or second owner, by its own word; 0 when nothing listens any more.
- * Undefined when it does not say.
- * @throws what the token's file says
+ * Returns the number of slots that the instance says it owns or backs up. It is 0 if nothing listens any more, and
+ * undefined without a valid response.
+ * @throws on an unreadable token file
  */
 export async function askSlots(
   { sessions }: DrainSettings,
@@ -58,7 +65,7 @@ interface Question {
   readonly signal: AbortSignal;
 }
 
-/** Name resolution that failed is not the answer that there is no router. */
+/** A failed DNS lookup throws, because it does not mean that there are no routers. */
 async function askEach<T>(
   { routers, tokenFile }: DrainSettings,
   { signal, ...question }: Question,
@@ -84,7 +91,7 @@ async function resolve(name: string): Promise<string[]> {
   }
 }
 
-/** A good answer; undefined for any other, `refused` when nobody listens. */
+/** A successful response, `refused` if nothing listens, or undefined for any other outcome. */
 type Reply = { readonly body: string } | 'refused' | undefined;
 
 const bodyOf = (reply: Reply): string => (typeof reply === 'object' ? reply.body : '');

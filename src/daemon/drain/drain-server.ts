@@ -1,8 +1,9 @@
 /**
- * Holds the end of an instance back: the pod's preStop hook asks `/drain`, which is answered when no router
- * has users there and none will send new ones, and what it hands over is elsewhere. When the drain time is over,
- * the routers are made to let users go who stay where they are, so that nobody is sent to an instance that ends.
- * Anybody can reach the port, so a request has no effect unless the pod really terminates, and none shortens the time of another.
+ * The drain sidecar, which delays an instance's termination. The pod's preStop hook requests `/drain`, and gets a
+ * response once no router has users on the instance or will send new ones, and all sessions have been handed off. When
+ * the drain time is over, the routers are told to release the remaining sticky sessions, so that no user is sent to a
+ * stopping instance. Any client can reach the port, so a request has no effect unless the pod is really terminating,
+ * and one request cannot shorten another's time.
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -18,7 +19,7 @@ import {
 import { describeRound, isDrained, unanswered, type Found } from './drain-verdict.ts';
 
 export const DRAIN_PORT = 9000;
-/** Between two rounds of questions; ms. */
+/** The polling interval, in ms. */
 const PAUSE = 500;
 const RELEASE_PAUSE = 200;
 const TERMINATION_POLL = 50;
@@ -47,7 +48,7 @@ export async function serveDrain(settings: DrainSettings, log: Log, signal: Abor
   server.closeAllConnections();
 }
 
-/** Ends also when whoever asked has gone. */
+/** Also returns when the client disconnects. */
 async function answerWhenDrained(drain: Drain, response: ServerResponse, signal: AbortSignal): Promise<void> {
   const gone = new AbortController();
   response.once('close', () => gone.abort());
@@ -99,7 +100,9 @@ async function look(settings: DrainSettings, signal: AbortSignal): Promise<Found
   return { routers, slots };
 }
 
-/** One that does not answer is asked again for a while. Those that have done it do nothing the next time. */
+/**
+ * Retries unresponsive routers for a while. The request is idempotent for those that have already released the users.
+ */
 async function release({ settings, log }: Drain, signal: AbortSignal): Promise<void> {
   log('the drain time is over: the routers let the users go');
   const limit = AbortSignal.timeout(RELEASED_WITHIN);

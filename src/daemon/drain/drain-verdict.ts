@@ -1,32 +1,32 @@
-/** Whether an instance may end, from what the routers say of it. Pure. */
+/** Decides from the routers' responses whether an instance is drained. Pure. */
 
-/** What one router said; undefined when it did not answer, or not with a state. */
+/** One router's view of the instance. */
 export interface RouterAnswer {
   readonly closed: boolean;
   readonly users: number;
 }
 
-/** Every router that DNS names, by address. */
+/** The response of every router that DNS lists, by address. It is undefined if there was no valid response. */
 export type DrainRound = ReadonlyMap<string, RouterAnswer | undefined>;
 
-/** How many rounds in a row must find no router at all: the application is being removed. */
+/** After this many consecutive polls without any router, the application is assumed to be deleted. */
 export const ROUNDS_WITHOUT_ROUTERS = 3;
 
-/** What a round of questions has found. */
+/** The result of one poll. */
 export interface Found {
   readonly routers: DrainRound;
-  /** Slots whose sessions the instance is still responsible for; undefined when it does not say. */
+  /** The number of slots that the instance still owns or backs up, or undefined if it does not respond. */
   readonly slots: number | undefined;
 }
 
-/** `absent`: how many rounds in a row, this one included, have found no router. */
+/** `absent` is the number of consecutive polls, including this one, that found no router. */
 export function isDrained({ routers, slots }: Found, absent: number): boolean {
   if (routers.size === 0) return absent >= ROUNDS_WITHOUT_ROUTERS;
   const haveLeft = [...routers.values()].every((answer) => answer?.closed === true && answer.users === 0);
   return haveLeft && slots === 0;
 }
 
-/** What is waited for, in one sentence. */
+/** Describes what the drain is waiting for, in one sentence. */
 export function describeRound({ routers, slots }: Found): string {
   if (routers.size === 0) return 'no router is to be found';
   const parts = [...routers].map(([router, answer]) => {
@@ -39,12 +39,12 @@ export function describeRound({ routers, slots }: Found): string {
   return parts.join('; ');
 }
 
-/** Those that have not answered. */
+/** Returns the routers that have not responded. */
 export function unanswered(answers: ReadonlyMap<string, unknown>): string[] {
   return [...answers.keys()].filter((router) => answers.get(router) === undefined);
 }
 
-/** The slots that an instance is owner or second owner of, from the JSON that it sent. */
+/** Parses the number of slots that an instance owns or backs up from its JSON response. */
 export function readSlots(text: string): number | undefined {
   const state = json(text);
   if (typeof state !== 'object' || state === null) return undefined;
@@ -52,7 +52,7 @@ export function readSlots(text: string): number | undefined {
   return typeof owned === 'number' && typeof second === 'number' ? owned + second : undefined;
 }
 
-/** A router's answer, from the JSON that it sent. */
+/** Parses a router's JSON response. */
 export function readAnswer(text: string): RouterAnswer | undefined {
   const answer = json(text);
   if (typeof answer !== 'object' || answer === null) return undefined;
@@ -61,7 +61,7 @@ export function readAnswer(text: string): RouterAnswer | undefined {
   return { closed: answer.closed, users: answer.users };
 }
 
-/** Not JSON is no answer. */
+/** Invalid JSON counts as no response. */
 function json(text: string): unknown {
   try {
     return JSON.parse(text);

@@ -1,4 +1,4 @@
-/** Answers what a router is asked, from what HAProxy says at that moment. */
+/** Implements the state API's queries with live data from HAProxy. */
 import { OperationError } from '../../base/errors.ts';
 import type {
   HaproxyRouter,
@@ -69,7 +69,7 @@ interface ServerPlace {
   readonly endpoints: readonly Endpoint[];
 }
 
-/** Pins are counted of servers that end only: it is a look through the whole table. */
+/** Sticky sessions are only counted for terminating servers, because that scans the whole table. */
 async function routedServer({ haproxy }: Asking, place: ServerPlace): Promise<RoutedServerState> {
   const { service, epoch, server, endpoints } = place;
   const { name, up, admin, currentSessions: requests, allSessions: served } = server;
@@ -80,8 +80,8 @@ async function routedServer({ haproxy }: Asking, place: ServerPlace): Promise<Ro
 }
 
 /**
- * The epoch is read before requests, and those before pins: an instance without both, at an epoch that does
- * not name it, will have none at this router.
+ * The epoch is read first, then requests, then sticky sessions. An instance with neither, at an epoch that does not
+ * include it, will get no more from this router.
  */
 async function instanceState(
   { haproxy, view }: Asking,
@@ -89,7 +89,7 @@ async function instanceState(
   name: string,
 ): Promise<InstanceState> {
   const backend = (await haproxy.observe()).backends[service];
-  // A service that is no longer routed gets nobody.
+  // A service that is no longer routed gets no users.
   if (backend === undefined) return { closed: true, users: 0 };
   const table = view()?.tables.get(service);
   const isInForce = backend.epoch === (table?.epoch ?? 0);

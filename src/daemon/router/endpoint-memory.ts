@@ -1,39 +1,40 @@
 /**
- * What a router remembers of its endpoints, since some rules are about time: an endpoint that vanishes
- * without having ended is kept for a while, one that was given up stays so.
+ * Tracks a router's endpoints over time. An endpoint that disappears without having terminated is kept for a while, and
+ * one that was given up stays given up.
  *
- * What always holds: an instance loses its users when it has been given up or its endpoint has gone, and then
- * at once. It has been given up when its drain time is over, as this router or another was told, and the table does not
- * name it: others have its users then; when it ends, is not ready, and HAProxy's checks find it down; or when it has
- * vanished, is down, and no table names it.
+ * Invariant: an instance loses its users exactly when it is given up or its endpoint is dropped. It is given up in
+ * three cases:
+ * - Its drain time is over, as this router or a peer was told, and the table no longer includes it.
+ * - It is terminating and not ready, and HAProxy's checks find it down.
+ * - It has disappeared, is down, and no table includes it.
  */
 import type { ObservedBackend } from '../../routing/router/runtime/haproxy-router.ts';
 import { serverId, type RunningRouter } from './fleet-plan.ts';
 import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
 import { TableMemory } from './table-memory.ts';
 
-/** How long an endpoint that vanished without having been seen to end keeps its place; ms. */
+/** How long an endpoint that disappeared without terminating keeps its server, in ms. */
 export const VANISHED_KEPT = 5_000;
-/** How long pins to an instance that has gone do not count: other routers may teach them that long; ms. */
+/** How long stick-table entries for a removed instance are ignored, in ms. Peers may replicate them for that long. */
 const FREED_REMEMBERED = 30_000;
-/** How long one stays given up of which it is not yet known that it ends; ms. */
+/** How long a release lasts for an instance that is not yet seen terminating, in ms. */
 const RELEASE_HOLDS = 10_000;
 
 interface Known {
   readonly service: string;
   endpoint: Endpoint;
-  /** The table names it: its users have nowhere else to go yet. */
+  /** Whether the table includes it, so that its users have nowhere else to go yet. */
   isOwner: boolean;
-  /** Undefined while it is listed. */
+  /** Undefined while it is in an EndpointSlice. */
   vanishedAt: number | undefined;
   givenUp: boolean;
-  /** Until then its drain time is known to be over, although it is not seen to end. */
+  /** Until this time its users count as released, even if it is not seen terminating. */
   releasedUntil: number;
-  /** The other routers are told that it has been given up. */
+  /** Whether this router announces the release to its peers. */
   announced: boolean;
 }
 
-/** What counts of HAProxy's own words. */
+/** The part of HAProxy's state that the tracker needs. */
 export type ToldByHaproxy = Pick<RunningRouter, 'backends' | 'released'>;
 
 interface Freed {
@@ -42,13 +43,13 @@ interface Freed {
   readonly until: number;
 }
 
-/** Times are ms of a clock that never goes back. */
+/** All times are in ms on a monotonic clock. */
 export class EndpointMemory {
   readonly #known = new Map<string, Known>();
   #freed: readonly Freed[] = [];
   readonly #tables = new TableMemory();
 
-  /** The instance's drain time is over: its users go to whom the table names, once that is somebody else. */
+  /** Records that an instance's drain time is over. Its users follow the table as soon as that names another owner. */
   release(service: string, name: string, now: number): void {
     for (const known of this.#known.values()) {
       const isMeant = known.service === service && known.endpoint.name === name;
@@ -58,12 +59,12 @@ export class EndpointMemory {
     }
   }
 
-  /** Whether the instance has lost its users for now. */
+  /** Returns whether the instance's users are currently released. */
   hasReleased(service: string, name: string, now: number): boolean {
     return this.#of(service).some((known) => known.endpoint.name === name && isLost(known, now));
   }
 
-  /** Takes in what is seen, and tells it as it counts. */
+  /** Records the current view, and returns it with the tracked state applied. */
   recall(view: RouterView, { backends, released }: ToldByHaproxy, now: number): RecalledView {
     this.#note(view, now);
     this.#noteOwners(view);
@@ -109,7 +110,10 @@ export class EndpointMemory {
     this.#freed = [...this.#freed, { service, id: serverId(endpoint.uid), until: now + FREED_REMEMBERED }];
   }
 
-  /** Other routers have let users go. One that is not seen to end is given up once only: it may come back. */
+  /**
+   * Applies the releases that peers have announced. An instance that is not seen terminating is only released once,
+   * because it may come back.
+   */
   #hear(released: ReadonlySet<number>, now: number): void {
     for (const known of this.#known.values()) {
       if (!released.has(serverId(known.endpoint.uid))) continue;
@@ -168,13 +172,13 @@ function letGo(known: Known, now: number): void {
   known.givenUp ||= known.endpoint.terminating && !known.isOwner;
 }
 
-/** One that was seen to end has ended when it vanishes. */
+/** An endpoint that was terminating is gone for good when it disappears. */
 function isOver(known: Known, now: number): boolean {
   const { endpoint, vanishedAt = now } = known;
   return endpoint.terminating || isLost(known, now) || now - vanishedAt >= VANISHED_KEPT;
 }
 
-/** Another pod of its name, or at its address, shows that a pod that vanished has gone. */
+/** Another pod with the same name or address proves that a pod that disappeared is gone. */
 function replaces(next: { service: string; endpoint: Endpoint }, { service, endpoint }: Known): boolean {
   const { name, host, port } = next.endpoint;
   return (

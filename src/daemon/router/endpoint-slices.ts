@@ -1,9 +1,9 @@
-/** Instances and routers from EndpointSlices (discovery.k8s.io/v1). Pure. */
+/** Reads instances and routers from EndpointSlices (discovery.k8s.io/v1). Pure. */
 import { isIPv6 } from 'node:net';
 import type { KubeObject } from '../../kube/kube-object.ts';
 import type { Endpoint, RouterPeer } from './router-view.ts';
 
-/** Kubernetes' own label: the Service that a slice is about. */
+/** The Kubernetes label that names a slice's Service. */
 const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 export interface EndpointSlice extends KubeObject {
@@ -14,7 +14,7 @@ export interface EndpointSlice extends KubeObject {
 
 interface SliceEndpoint {
   readonly addresses: readonly string[];
-  /** What is absent is unknown; `ready` and `serving` count as true then. */
+  /** An absent condition is unknown, and `ready` and `serving` then count as true. */
   readonly conditions?: {
     readonly ready?: boolean;
     readonly serving?: boolean;
@@ -23,14 +23,17 @@ interface SliceEndpoint {
   readonly targetRef?: { readonly name?: string; readonly uid?: string };
 }
 
-/** Which slices to read: of one Service, in the family of the router's own address. */
+/** Selects the slices of one Service, in the address family of the router. */
 export interface SliceChoice {
   readonly service: string;
   /** The router pod's address. */
   readonly address: string;
 }
 
-/** The pods behind a Service at its port `http`, by name; one that is in two slices for a moment is told once. */
+/**
+ * Returns the pods behind a Service's `http` port, sorted by name. A pod that is briefly in two slices is returned
+ * once.
+ */
 export function endpointsOf(slices: Iterable<EndpointSlice>, choice: SliceChoice): Endpoint[] {
   const found = new Map<string, Endpoint>();
   for (const slice of chosen(slices, choice)) {
@@ -44,7 +47,7 @@ export function endpointsOf(slices: Iterable<EndpointSlice>, choice: SliceChoice
   return [...found.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** The routers behind their headless Service but for the one that asks, which is called `self`. */
+/** Returns the routers behind their headless Service, except for `self`. */
 export function peersOf(slices: Iterable<EndpointSlice>, choice: SliceChoice, self: string): RouterPeer[] {
   const found = new Map<string, RouterPeer>();
   for (const slice of chosen(slices, choice)) {
@@ -85,7 +88,7 @@ function readPod({ addresses, conditions, targetRef }: SliceEndpoint): ReadPod {
   return { name: targetRef?.name, uid: targetRef?.uid, host: addresses[0], ready, serving, terminating };
 }
 
-/** While a pod moves from one slice to another, the later news is that it ends or is ready. */
+/** While a pod is in two slices, the entry that says terminating or ready is the newer one. */
 function preferred(next: Endpoint, known: Endpoint | undefined): boolean {
   if (known === undefined) return true;
   return next.terminating || (next.ready && !known.terminating);

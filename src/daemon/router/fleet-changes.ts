@@ -1,4 +1,4 @@
-/** Carries out the steps of `planRouter`. The steps that a machine has too go to `RouterChanges`. */
+/** Executes the steps of `planRouter`. The steps that also exist on a machine are delegated to `RouterChanges`. */
 import type { RouterChanges } from '../../routing/router/router-changes.ts';
 import type { HaproxyRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { CommandRefused } from '../../routing/router/runtime/runtime-socket.ts';
@@ -11,7 +11,7 @@ export interface FleetChangesParts {
   readonly haproxy: HaproxyRouter;
   readonly pins: SharedPins;
   readonly log: (text: string) => void;
-  /** A server is out, or could not be taken out. */
+  /** Called when a server's removal has finished or failed. */
   readonly onRemoved: () => void;
   readonly onError: (error: unknown, signal: AbortSignal) => void;
 }
@@ -19,19 +19,19 @@ export interface FleetChangesParts {
 export class FleetChanges {
   readonly #parts: FleetChangesParts;
   readonly #leaving = new Set<string>();
-  /** The certificate that HAProxy has refused last. It would refuse it again. */
+  /** The certificate that HAProxy last rejected, which is not offered again. */
   #badCertificate: string | undefined;
 
   constructor(parts: FleetChangesParts) {
     this.#parts = parts;
   }
 
-  /** Keys of the servers that are being taken out. */
+  /** The keys of the servers that are being removed. */
   get leaving(): ReadonlySet<string> {
     return this.#leaving;
   }
 
-  /** The driver does a reload itself. */
+  /** Ignores `reload`, which the driver handles itself. */
   async apply(step: RouterStep, signal: AbortSignal): Promise<void> {
     const { changes, haproxy, pins } = this.#parts;
     switch (step.kind) {
@@ -68,7 +68,7 @@ export class FleetChanges {
     this.#parts.log(`shows another certificate, until ${new Date(certificate.expires).toISOString()}`);
   }
 
-  /** Works in the background, so that other steps do not wait for the requests at this server. */
+  /** Runs in the background, so that other steps do not wait for this server's requests. */
   #remove(service: string, name: string, signal: AbortSignal): void {
     const { changes, onError, onRemoved } = this.#parts;
     const key = serverKey(service, name);

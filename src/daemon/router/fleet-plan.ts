@@ -1,11 +1,12 @@
 /**
- * The plan of one router of a cluster. Pure. It finds the wanted servers in the endpoints and gives them to `planServers`.
- * It adds what only routers of a cluster need: they share pins, and they get a table from the controller later than it was made.
+ * The planner of one router on Kubernetes. It derives the desired servers from the endpoints and passes them to
+ * `planServers`. It adds what only these routers need: they share stick tables, and they receive an owner table some
+ * time after the controller made it. Pure.
  *
- * What always holds:
- * - A server is added before the table that names it.
- * - An instance that is not ready keeps its place in HAProxy, but gets no new one.
- * - The pins to an instance stop counting before its server is removed.
+ * Invariants:
+ * - A server is added before the table that includes it.
+ * - An instance that is not ready keeps its server in HAProxy, but is not added as a new one.
+ * - An instance's stick-table entries are ignored before its server is removed.
  */
 import { xxh32 } from '../../protocol/xxh32.ts';
 import type { ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
@@ -17,55 +18,58 @@ import type { RouterChange } from '../../routing/router/router-changes.ts';
 import { planServers } from '../../routing/router/router-plan.ts';
 import type { Endpoint, RecalledView, RouterView } from './router-view.ts';
 
-/** One change of the running HAProxy. */
+/** One change to the running HAProxy. */
 export type RouterStep =
   | RouterChange
-  /** Another structure, or a router to share pins with that it does not know. */
+  /** Reloads for a new structure or a new peer. */
   | { readonly kind: 'reload' }
-  /** End the requests in flight at a server whose machine is dead. */
+  /** Aborts the requests in flight on a server whose node is dead. */
   | { readonly kind: 'cut'; readonly service: string; readonly name: string }
-  /** Users pinned to these ids follow the table. */
+  /** Ignores the stick-table entries for these ids, so that their users follow the table. */
   | { readonly kind: 'free'; readonly service: string; readonly ids: readonly number[] }
-  /** The other routers are told that the users of these have been let go. */
+  /** Tells the peers that the users of these servers have been released. */
   | { readonly kind: 'announce'; readonly ids: readonly number[] }
-  /** Pins to these ids count. */
+  /** Stops ignoring the stick-table entries for these ids. */
   | { readonly kind: 'hold'; readonly service: string; readonly ids: readonly number[] };
 
 export interface RunningRouter extends ObservedRouter {
-  /** The other routers in the configuration in force. */
+  /** The peers in the active configuration. */
   readonly peers: readonly ConfiguredPeer[];
-  /** `SERVICE/NAME` of the servers that are being taken out. */
+  /** The `SERVICE/NAME` of each server that is being removed. */
   readonly leaving: ReadonlySet<string>;
-  /** Ids whose pins do not count, by stateful service. */
+  /** The server ids whose stick-table entries are ignored, by stateful service. */
   readonly freed: ReadonlyMap<string, ReadonlySet<number>>;
-  /** Ids of the servers whose users some router has let go. */
+  /** The ids of the servers whose users some router has released. */
   readonly released: ReadonlySet<number>;
-  /** Addresses from which nothing comes any more. */
+  /** The addresses that no longer acknowledge TCP packets. */
   readonly silent: ReadonlySet<string>;
 }
 
-/** Servers of a service that should be in the router, and endpoints that can't be for now. */
+/** A service's desired servers, and the endpoints that cannot be added for now. */
 export interface WantedServers {
   readonly servers: readonly ServerSpec[];
-  /** Endpoints whose id another one has: about one in a million. */
+  /** Endpoints whose id collides with another's, which happens about once in a million. */
   readonly refused: readonly Endpoint[];
 }
 
 const LARGEST_ID = 2 ** 31 - 2;
 
-/** The numeric id of a pod's server: the same on every router, so that pins travel. At least 1. */
+/**
+ * Returns the numeric id of a pod's server, at least 1. It is the same on every router, so that stick-table entries can
+ * be shared.
+ */
 export function serverId(uid: string): number {
   return (xxh32(Buffer.from(uid)) % LARGEST_ID) + 1;
 }
 
-/** How a server is named in `RunningRouter.leaving`. */
+/** Returns a server's key in `RunningRouter.leaving`. */
 export const serverKey = (service: string, name: string): string => `${service}/${name}`;
 
-/** A reload comes first, and the others are for a HAProxy that cannot reload yet: nobody waits for that. */
+/** A reload comes first. The other steps are for when HAProxy cannot reload yet, so that nothing has to wait for it. */
 export function planRouter(view: RecalledView, running: RunningRouter): RouterStep[] {
   const isOther = structureOf(running.generation) !== view.structure.generation;
   const reload: RouterStep[] = isOther || lacksPeer(view, running) ? [{ kind: 'reload' }] : [];
-  // Of another structure HAProxy may lack all but the pins that it has.
+  // With an outdated structure, HAProxy may lack backends, so only its existing stick tables are updated.
   const stepsOf = isOther ? userSteps : backendSteps;
   const steps = view.structure.backends.flatMap((backend) => stepsOf(view, running, backend));
   return [...reload, ...announcements(view, running), ...steps];
@@ -87,18 +91,20 @@ function userSteps(view: RecalledView, running: RunningRouter, backend: Publishe
   return running.freed.has(backend.service) ? pinSteps(view, running, backend, 'free') : [];
 }
 
-/** Before users are let go here: whoever waits for that may end the instance then. */
+/**
+ * Announcements come before the local release, because the sidecar may let the instance stop as soon as that is done.
+ */
 function announcements(view: RecalledView, running: RunningRouter): RouterStep[] {
   const ids = [...view.released].filter((id) => !running.released.has(id));
   return ids.length === 0 || !hasPins(view.structure) ? [] : [{ kind: 'announce', ids }];
 }
 
-/** HAProxy tells the structure's generation, a space, and which routers its file names. */
+/** HAProxy's generation is the structure's generation, a space, and a hash of its peers. */
 export function structureOf(generation: string | undefined): string | undefined {
   return generation?.slice(0, Math.max(0, generation.lastIndexOf(' ')));
 }
 
-/** What of a service's endpoints belongs into the router, which has `present`. */
+/** Returns the endpoints of a service that belong in the router, given its `present` servers. */
 export function wantedServers(
   view: RouterView,
   { service, stateful }: PublishedBackend,
@@ -109,7 +115,7 @@ export function wantedServers(
   const taken = new Set<number>();
   const servers: ServerSpec[] = [];
   const refused: Endpoint[] = [];
-  // Who has a place keeps it against a newcomer with the same id.
+  // An existing server wins over a new one with the same id.
   const endpoints = (view.endpoints.get(service) ?? []).toSorted(
     (a, b) => Number(holds(b)) - Number(holds(a)),
   );
@@ -127,12 +133,15 @@ function serverSpec({ name, host, port, terminating }: Endpoint, id: number): Se
   return { name, id, host, port, state: terminating ? 'drain' : 'ready' };
 }
 
-/** An instance that ends comes in for its users' sake only; whether it still answers HAProxy finds out. */
+/**
+ * A terminating instance is only added for the sake of its sessions. HAProxy's checks find out whether it still
+ * responds.
+ */
 function mayCome({ ready, terminating }: Endpoint, isStateful: boolean): boolean {
   return terminating ? isStateful : ready;
 }
 
-/** Routers that have gone stay in the configuration until another reload: they disturb nobody. */
+/** Peers that are gone stay in the configuration until the next reload, because they do no harm. */
 function lacksPeer({ structure, peers }: RouterView, running: RunningRouter): boolean {
   if (!hasPins(structure)) return false;
   return peers.some(
@@ -174,7 +183,7 @@ function serverSteps(
   };
 }
 
-/** A table that is newer than the one in force. */
+/** Returns the service's table if it is newer than the active one. */
 function newerTable(
   view: RouterView,
   running: RunningRouter,
@@ -185,7 +194,7 @@ function newerTable(
   return stateful !== undefined && table !== undefined && table.epoch > inForce ? table : undefined;
 }
 
-/** Whether a newer table waits for its owners to come. */
+/** Returns whether a newer table is waiting for its owners to become available. */
 export function awaitsOwners(view: RecalledView, running: RunningRouter): boolean {
   return view.structure.backends.some((backend) => {
     const table = newerTable(view, running, backend);
@@ -194,8 +203,9 @@ export function awaitsOwners(view: RecalledView, running: RunningRouter): boolea
 }
 
 /**
- * Its owners can take users. Kubernetes may tell of a new one much later than the controller names it: as long as the
- * table in force can be followed, nobody is harmed by the wait. Where it cannot, what the new one has is better.
+ * A table is published once its owners can take users. Kubernetes may report a new pod much later than the controller
+ * assigns it slots, and waiting does no harm while the active table works. If the active table does not work either,
+ * the new one is better.
  */
 function mayBePublished(table: OwnerTable, view: RecalledView, running: RunningRouter): boolean {
   if (hasItsOwners(table, running)) return true;
@@ -203,7 +213,7 @@ function mayBePublished(table: OwnerTable, view: RecalledView, running: RunningR
   return view.overdue.has(table.service) && (inForce === undefined || !hasItsOwners(inForce, running));
 }
 
-/** Whether users can be sent to each owner. Who is named without a slot has copies only. */
+/** Returns whether every owner is usable. A member without slots only holds session replicas, so it does not count. */
 function hasItsOwners(table: OwnerTable, running: RunningRouter): boolean {
   const { service, owners } = table;
   const usable = serversOf(running, service).filter(({ up, admin }) => up && admin === 'ready');
@@ -213,7 +223,7 @@ function hasItsOwners(table: OwnerTable, running: RunningRouter): boolean {
   return owners.every((owner, index) => counts[index] === 0 || names.has(owner));
 }
 
-/** Whether some users would be sent to an owner that is not there or does not answer. */
+/** Returns whether some users would be sent to an owner that is missing or down. */
 export function lacksOwners({ structure, tables }: RouterView, running: RunningRouter): boolean {
   return structure.backends.some(({ service, stateful }) => {
     const table = stateful === undefined ? undefined : tables.get(service);
@@ -226,7 +236,10 @@ function tableSteps(view: RecalledView, running: RunningRouter, backend: Publish
   return table !== undefined && mayBePublished(table, view, running) ? [{ kind: 'publish', table }] : [];
 }
 
-/** The ids of a service's servers whose pins should not count: those that go, or have gone lately. */
+/**
+ * Returns the ids of a service's servers whose stick-table entries should be ignored: those being removed or recently
+ * removed.
+ */
 export function freedIds(
   view: RecalledView,
   backend: PublishedBackend,
@@ -253,13 +266,13 @@ function pinSteps(
   return ids.length === 0 ? [] : [{ kind, service, ids }];
 }
 
-/** Servers that are down while requests are in flight there: it may be that nobody will ever answer those. */
+/** Returns the servers that are down but have requests in flight, which may never get a response. */
 export function doubtful({ backends }: ObservedRouter): ObservedServer[] {
   const servers = Object.values(backends).flatMap((backend) => backend.servers);
   return servers.filter(({ up, currentSessions }) => !up && currentSessions > 0);
 }
 
-/** HAProxy's checks and the kernel agree: nothing comes from there. */
+/** Requests are only aborted when HAProxy's checks and the kernel agree that the host is dead. */
 function cuts(running: RunningRouter, { service }: PublishedBackend): RouterStep[] {
   const all = new Set(doubtful(running));
   return serversOf(running, service)

@@ -1,4 +1,4 @@
-/** HAProxy as a child of the router: it ends with it, and its words go to the router's log. */
+/** Runs HAProxy as a child of the router process. It exits with its parent, and its output goes to the router's log. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
@@ -9,12 +9,12 @@ export interface ProcessPlace {
   /** The folder with its maps. */
   readonly folder: string;
   readonly config: string;
-  /** The router's name among its peers. */
+  /** The router's peer name. */
   readonly name: string;
   readonly searchPath: string;
 }
 
-/** How long HAProxy may take to end once it was told to end at once; ms. */
+/** How long HAProxy may take to exit after SIGTERM, in ms. */
 const END_TIMEOUT = 3_000;
 
 export class HaproxyProcess {
@@ -32,16 +32,19 @@ export class HaproxyProcess {
     return this.#child !== undefined;
   }
 
-  /** Fulfilled when the one that was last started has ended. */
+  /** Resolves when the most recently started process has exited. */
   get ended(): Promise<void> {
     return this.#ended;
   }
 
-  /** Starts it from its files. It is told to end when this process dies. @throws UserError when it is not installed */
+  /**
+   * Starts HAProxy from its files. It gets SIGTERM when this process dies.
+   * @throws UserError when it is not installed
+   */
   start(): void {
     const { folder, config, name, searchPath } = this.#place;
     const program = requireProgram('haproxy', searchPath);
-    // HAProxy hears of this process's death from the kernel.
+    // The kernel signals HAProxy when its parent dies.
     const args = ['--pdeathsig', 'TERM', '--', program, ...haproxyArguments(config, name)];
     const child = spawn('setpriv', args, {
       cwd: folder,
@@ -62,21 +65,21 @@ export class HaproxyProcess {
     });
   }
 
-  /** How many workers it has: more than one while requests go on in one that another has replaced. */
+  /** Returns the number of workers. It is more than one while a replaced worker is still finishing requests. */
   async workers(): Promise<number> {
     const pid = this.#child?.pid;
     if (pid === undefined) return 0;
-    // Without the file it has just ended.
+    // The file is missing if the process has just exited.
     const children = await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8').catch(() => '');
     return children.split(' ').filter((child) => child !== '').length;
   }
 
-  /** To the master. */
+  /** Signals the master process. */
   signal(signal: NodeJS.Signals): void {
     this.#child?.kill(signal);
   }
 
-  /** Lets requests in flight finish, for `patience` ms at most, and takes no new connections meanwhile. */
+  /** Stops accepting connections, and lets requests in flight finish for at most `patience` ms. */
   async finish(patience: number, hurry: AbortSignal): Promise<void> {
     this.signal('SIGUSR1');
     await this.#endedWithin(patience, hurry);

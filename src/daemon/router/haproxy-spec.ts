@@ -1,4 +1,4 @@
-/** What HAProxy is configured with, from what a router sees. Pure. */
+/** Builds HAProxy's configuration from a router's view. Pure. */
 import { defined } from '../../base/defined.ts';
 import type { PublishedStructure } from '../../routing/router/published-structure.ts';
 import type { ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
@@ -14,7 +14,7 @@ import {
 } from '../../platform/kubernetes/objects/router-settings.ts';
 import type { RecalledView, RouterView } from './router-view.ts';
 
-/** @param ends the router is ending, so its clients should go elsewhere */
+/** @param ends whether the router is shutting down, so that clients should reconnect elsewhere */
 export function routerStructure(
   settings: RouterSettings,
   view: RecalledView,
@@ -28,7 +28,7 @@ export function routerStructure(
   };
 }
 
-/** The whole configuration; instances that are not ready keep the places that `present` has them in. */
+/** Returns the whole configuration. Instances that are not ready keep their servers if `present` has them. */
 function routerSpec(
   settings: RouterSettings,
   view: RouterView,
@@ -37,7 +37,7 @@ function routerSpec(
   const { structure, peers } = view;
   const others = peers.map(({ name, host }) => ({ name, host, port: PORTS.pins }));
   return {
-    // A reload is seen by another generation, so the routers that the file names are part of it.
+    // A reload is detected by a new generation, so the peers must be part of it.
     generation: `${structure.generation} ${xxh32(Buffer.from(JSON.stringify(others))).toString(16)}`,
     host: settings.host,
     port: PORTS.service,
@@ -63,7 +63,7 @@ function tlsSpec(tls: PublishedStructure['tls']): Pick<RouterSpec, 'tls'> {
   return { tls: { port: PORTS.tls, ...defined({ redirect: tls.redirect }) } };
 }
 
-/** The ids of all endpoints by service with pins. */
+/** Returns the server ids of all endpoints of each service with sticky sessions. */
 export function knownIds({ structure, endpoints }: RouterView): Map<string, number[]> {
   const pinning = structure.backends.filter(isPinning);
   return new Map(
@@ -71,7 +71,7 @@ export function knownIds({ structure, endpoints }: RouterView): Map<string, numb
   );
 }
 
-/** Instances that can't be routed to because another one of their service has the same id. */
+/** Returns the instances that cannot be routed to because their id collides with another one in the service. */
 export function refusedInstances(
   { structure, ...view }: RouterView,
   present: ObservedRouter['backends'],

@@ -1,4 +1,4 @@
-/** Watches of the real Kubernetes API, from inside a pod. */
+/** Creates watches on the real Kubernetes API from inside a pod. */
 import { messageOf } from '../../base/errors.ts';
 import { inClusterConnection, type Environment } from '../../kube/connection.ts';
 import { Informer } from '../../kube/informer.ts';
@@ -6,7 +6,7 @@ import { KubeClient } from '../../kube/kube-client.ts';
 import type { KubeObject } from '../../kube/kube-object.ts';
 import type { WatchChoice, Watched, WatchObjects } from './router-source.ts';
 
-/** What it may not read yet it is soon asked for again: its rights come about at the same time. ms. */
+/** The retry delays in ms. They are short because the router's RBAC role is created at the same time as its pod. */
 const DELAYS = { first: 100, most: 2_000 };
 
 /** @throws UserError outside of a pod */

@@ -1,11 +1,11 @@
-/** What the running HAProxy says of itself, for the plan. */
+/** Reads the state of the running HAProxy for the planner. */
 import type { HaproxyRouter, ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
 import type { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
 import { doubtful, type RunningRouter } from './fleet-plan.ts';
 import { silentPeers } from './silent-peers.ts';
 
-/** Undefined while it does not answer: it is starting, or has just died. */
+/** Returns undefined while HAProxy does not respond, because it is starting or has just died. */
 export async function observeRunning(
   haproxy: HaproxyRouter,
   pins: SharedPins,
@@ -18,7 +18,7 @@ export async function observeRunning(
       pins.released(signal),
     ]);
     const freed = await freedIn(observed, pins, signal);
-    // The kernel's table may be long: it is read only when there is a question.
+    // The kernel's connection table may be long, so it is only read when a server is suspect.
     const silent = doubtful(observed).length === 0 ? new Set<string>() : await silentPeers();
     return { ...observed, peers, freed, released, silent };
   } catch (error) {

@@ -1,6 +1,7 @@
 /**
- * A router teaches its pins to those only that its configuration names. So one that starts waits until the
- * others have it in theirs, and know the pins: HAProxy asks for their pins once, when it starts, and not again.
+ * Waits until the peers know a new router. A router only syncs its stick tables to peers in its configuration, and
+ * HAProxy requests a sync only once, at startup. So a new router waits until the others list it and are synced
+ * themselves.
  */
 import { sleepOrThrow } from '../../base/sleep.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
@@ -14,16 +15,16 @@ export interface Introduction {
   /** The router's own name. */
   readonly self: string;
   readonly token: () => Promise<string>;
-  /** The others as they are now. */
+  /** Returns the current peers. */
   readonly peers: () => readonly RouterPeer[];
-  /** How long others may take; then it starts without those. ms. */
+  /** How long to wait for the peers before starting without them, in ms. */
   readonly within: number;
 }
 
 export interface Introduced {
-  /** Those that cannot teach the router although they serve. */
+  /** The peers that are serving but cannot sync to this router. */
   readonly strangers: readonly string[];
-  /** Whether there are pins to learn, as far as is known: one that serves and does not answer may have some. */
+  /** Whether there may be entries to sync. A serving peer that does not respond may have some. */
   readonly havePins: boolean;
 }
 
@@ -35,7 +36,7 @@ export async function untilPeersKnow(introduction: Introduction, signal: AbortSi
     const answers = await Promise.all(asked);
     const strangers = answers.filter(({ peer, state }) => peer.serving && !canTeach(state, self));
     if (strangers.length === 0 || limit.aborted) {
-      // One that does not serve any more may still teach.
+      // A peer that no longer serves may still sync its entries.
       const havePins = answers.some(({ peer, state }) =>
         state === undefined || state.pinsKnown === false ? peer.serving : state.pins > 0,
       );
@@ -45,7 +46,7 @@ export async function untilPeersKnow(introduction: Introduction, signal: AbortSi
   }
 }
 
-/** One that has just reloaded to know another router is being taught itself, for a moment. */
+/** A peer that has just reloaded to add a router is briefly not synced itself. */
 function canTeach(state: RouterState | undefined, self: string): boolean {
   return state !== undefined && state.peers.includes(self) && state.pinsKnown !== false;
 }
@@ -63,7 +64,7 @@ async function stateOf(
     });
     return response.ok ? routerState.parse(await response.json()) : undefined;
   } catch {
-    // Not there, not ready or not yet: it is asked again.
+    // The peer is down or not ready yet, and is polled again.
     return undefined;
   }
 }

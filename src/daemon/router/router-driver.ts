@@ -1,6 +1,6 @@
 /**
- * The loop of one router of a cluster. Each round reads what is published, asks HAProxy, and carries the plan out.
- * A round looks only at the present, so nothing is lost when it fails. A HAProxy that dies is started again.
+ * The reconcile loop of one router on Kubernetes. Each iteration reads the published state, queries HAProxy, and
+ * executes the plan. It is level-based, so a failed iteration loses nothing. If HAProxy dies, it is restarted.
  */
 import { messageOf, OperationError } from '../../base/errors.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
@@ -24,23 +24,26 @@ import type { RecalledView, RouterView } from './router-view.ts';
 import { untilDeserted } from './send-away.ts';
 import { StrayPins } from './stray-pins.ts';
 
-/** Between rounds without news; ms. */
+/** The interval between iterations when nothing happens, in ms. */
 const REST = 1_000;
-/** While something is awaited of HAProxy; ms. */
+/** The interval while waiting for HAProxy, in ms. */
 const SOON = 50;
-/** While endpoints that have vanished may come back, or requests may wait for a machine that is dead; ms. */
+/** The interval while missing endpoints may come back, or requests may be stuck on a dead node, in ms. */
 const SHORTLY = 200;
-/** After a round that failed; ms. */
+/** The delay after a failed iteration, in ms. */
 const AGAIN = 1_000;
-/** How long the others may take to know a router that is new; ms. */
+/** How long the peers may take to add a new router, in ms. */
 const KNOWN_WITHIN = 15_000;
-/** The same for one that they had known before its HAProxy died; ms. */
+/** The same for a router that they already knew before its HAProxy died, in ms. */
 const KNOWN_AGAIN_WITHIN = 1_000;
-/** How long one that starts waits for the owners of users before it serves without them; ms. */
+/** How long a starting router waits for missing owners before it serves without them, in ms. */
 export const OWNERS_WITHIN = 5_000;
-/** The same while others serve: nobody needs it yet, and Kubernetes may tell late where an owner is. */
+/**
+ * The same while other routers are serving. This one is not needed yet, and Kubernetes may be slow to report an owner's
+ * address.
+ */
 const OWNERS_WITHIN_BESIDE = 20_000;
-/** How long the release of an instance's users may take; ms. */
+/** The timeout for releasing an instance's users, in ms. */
 const RELEASED_WITHIN = 2_500;
 const NOBODY: ReadonlySet<number> = new Set();
 
@@ -61,17 +64,17 @@ export class RouterDriver {
   readonly #strays: StrayPins;
   readonly #memory = new EndpointMemory();
   #news = Promise.withResolvers<void>();
-  /** What HAProxy last had: a new one begins with the same places. */
+  /** The servers that HAProxy last had, which a restarted HAProxy starts with. */
   #had: ObservedRouter['backends'] = {};
   #introduced = false;
-  /** The others had pins when HAProxy was started. */
+  /** Whether the peers had stick-table entries when HAProxy was started. */
   #hasLesson = false;
   #refused = '';
   #startedAt = 0;
-  /** Since when a reload waits until it keeps the pins. */
+  /** Since when a reload has been waiting until it can preserve the stick tables. */
   #reloadAwaited: number | undefined;
   #failures = 0;
-  /** HAProxy has what it should, and all the pins that the others have. */
+  /** Whether HAProxy has its configuration and has synced the peers' stick tables. */
   #complete = false;
   #ends = false;
 
@@ -106,12 +109,12 @@ export class RouterDriver {
     return this.#complete;
   }
 
-  /** Something may have changed: the next round is due. */
+  /** Starts the next iteration now, because something may have changed. */
   wake(): void {
     this.#news.resolve();
   }
 
-  /** Works until the signal is aborted. HAProxy goes on then, see `finish`. */
+  /** Runs until the signal is aborted. HAProxy keeps running after that; see `finish`. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#news = Promise.withResolvers();
@@ -124,9 +127,9 @@ export class RouterDriver {
   }
 
   /**
-   * Lets the users of an instance whose drain time is over go to the owner that the table names. Fulfilled
-   * when their pins do not count any more and no request is in flight. @throws OperationError when that takes
-   * too long
+   * Releases the users of an instance whose drain time is over to the owners in the table. Resolves when its
+   * stick-table entries are ignored and no request is in flight.
+   * @throws OperationError when that takes too long
    */
   async release(service: string, name: string): Promise<void> {
     const limit = AbortSignal.timeout(RELEASED_WITHIN);
@@ -139,8 +142,8 @@ export class RouterDriver {
   }
 
   /**
-   * Whether nobody is there and nobody will come, as far as pins go. A HAProxy that is yet to start knows it from its
-   * start.
+   * Returns whether the instance has no requests and no sticky session leads to it. An HAProxy that has not started yet
+   * gets the release with its files.
    */
   async #isLeft(service: string, name: string, signal: AbortSignal): Promise<boolean> {
     if (!this.#process.isRunning) return this.#memory.hasReleased(service, name, performance.now());
@@ -151,20 +154,20 @@ export class RouterDriver {
   }
 
   /**
-   * Tells the clients to go elsewhere, and serves them as before meanwhile: to be called while it runs.
-   * Fulfilled when nobody is connected, after `patience` ms at the latest.
+   * Tells clients to reconnect elsewhere, and keeps serving them meanwhile. Call it while `run` is active. It resolves
+   * when no client is connected, or after `patience` ms.
    */
   async sendAway(patience: number, hurry: AbortSignal): Promise<void> {
     this.#ends = true;
     await untilDeserted(this.haproxy, this.#process, AbortSignal.any([hurry, AbortSignal.timeout(patience)]));
   }
 
-  /** Ends HAProxy when the requests in flight are finished, after `patience` ms at the latest. */
+  /** Stops HAProxy when the requests in flight have finished, or after `patience` ms. */
   async finish(patience: number, hurry: AbortSignal): Promise<void> {
     await this.#process.finish(patience, hurry);
   }
 
-  /** @returns how long the next round has time without news, ms */
+  /** @returns the delay until the next iteration if nothing happens, in ms */
   async #round(signal: AbortSignal): Promise<number> {
     const seen = this.#parts.view();
     if (seen === undefined) return REST;
@@ -184,7 +187,10 @@ export class RouterDriver {
     return reloads ? SOON : this.#goOn(view, running, signal);
   }
 
-  /** What is done once HAProxy is as it should be. @returns how long the next round has time, ms */
+  /**
+   * Does the remaining work once HAProxy is configured.
+   * @returns the delay until the next iteration, in ms
+   */
   async #goOn(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
     this.#tellRefused(refusedInstances(view, running.backends));
     await this.#fleet.renewCertificate(view, signal);
@@ -194,7 +200,7 @@ export class RouterDriver {
     return view.isUnsettled || doubtful(running).length > 0 ? SHORTLY : REST;
   }
 
-  /** Another router may know an owner that has yet to be told here. */
+  /** Another router may already know an owner that this one has not seen yet. */
   #waitsForOwners(view: RouterView, running: RunningRouter): boolean {
     const within = view.peers.some(({ serving }) => serving) ? OWNERS_WITHIN_BESIDE : OWNERS_WITHIN;
     return performance.now() - this.#startedAt < within && lacksOwners(view, running);
@@ -215,7 +221,7 @@ export class RouterDriver {
     const wait = this.#startedAt + restartDelay(this.#failures) - performance.now();
     if (this.#failures > 0 && wait > 0) return wait;
     const had = { backends: this.#had, released: NOBODY };
-    // Until it is introduced it may be told whose users are let go.
+    // The endpoints are recorded now, because a release request may arrive while the router waits for its peers.
     this.#recall(view, had);
     if (hasPins(view.structure)) await this.#introduce(signal);
     else this.#hasLesson = false;
@@ -247,7 +253,7 @@ export class RouterDriver {
     this.#hasLesson = havePins;
   }
 
-  /** A router without pins does not wait: it has to reload soon after its start, to get to know the other routers. */
+  /** A router without sticky sessions does not wait, because it has to reload soon after its start to add its peers. */
   async #mayReload(signal: AbortSignal): Promise<boolean> {
     this.#reloadAwaited ??= performance.now();
     return (await this.pins.count(signal)) === 0 || this.#changes.mayReload(this.#reloadAwaited, signal);
@@ -260,7 +266,7 @@ export class RouterDriver {
     const structure = this.#structure(view);
     await this.#changes.reload(structure, signal);
     this.#parts.log(`takes over ${structure.spec.generation}`);
-    // One that is still learning teaches nothing, and has nothing to teach.
+    // A worker that had not synced passes nothing on. It had no entries either, so the new one need not wait.
     if (!learned && !isPinning) await this.pins.declareKnown(signal);
     return 0;
   }
@@ -269,7 +275,7 @@ export class RouterDriver {
     return routerStructure(this.#parts.settings, view, { present: this.#had, ends: this.#ends });
   }
 
-  /** Of others that have only just been started themselves, HAProxy would wait 5 s for a lesson. */
+  /** If the peers have only just started themselves, HAProxy would wait 5 s for a sync that never comes. */
   async #hasLearned(signal: AbortSignal): Promise<boolean> {
     if (this.#hasLesson) return (await this.pins.peers(signal)).learned;
     await this.pins.declareKnown(signal);

@@ -1,7 +1,7 @@
 /**
- * What a router knows of its application, from watches of the Kubernetes API: the published structure, the
- * owner table of each stateful service, and EndpointSlices. What it once knew stays known while the API is
- * away, a table never goes back to an older epoch, and a damaged publication leaves the last good one.
+ * Builds a router's view from watches of the Kubernetes API: the published structure, each stateful service's owner
+ * table, and the EndpointSlices. The last known state is kept while the API is unreachable, a table never goes back to
+ * an older epoch, and corrupt data never replaces good data.
  */
 import { messageOf } from '../../base/errors.ts';
 import { defined } from '../../base/defined.ts';
@@ -21,9 +21,9 @@ import { endpointsOf, peersOf, type EndpointSlice } from './endpoint-slices.ts';
 import type { RouterSettings } from '../../platform/kubernetes/objects/router-settings.ts';
 import type { RouterView } from './router-view.ts';
 
-/** A copy of some objects that follows the API server; an `Informer` is one. */
+/** A watched copy of some objects, such as an `Informer`. */
 export interface Watched<T> {
-  /** Fulfilled with the first whole list. */
+  /** Resolves after the first complete list. */
   readonly synced: Promise<void>;
   readonly hasSynced: boolean;
   all(): readonly T[];
@@ -36,7 +36,7 @@ export interface WatchChoice {
   readonly fieldSelector?: string;
 }
 
-/** Starts to watch objects of the application's namespace, until the signal is aborted. */
+/** Watches objects in the application's namespace until the signal is aborted. */
 export type WatchObjects = <T extends KubeObject>(choice: WatchChoice, signal: AbortSignal) => Watched<T>;
 
 interface ConfigMap extends KubeObject {
@@ -57,7 +57,7 @@ interface SecretWatch {
 export interface SourceParts {
   readonly settings: RouterSettings;
   readonly watch: WatchObjects;
-  /** Is called after anything has changed. */
+  /** Called after any change. */
   readonly changed: () => void;
   readonly log: (text: string) => void;
 }
@@ -70,7 +70,7 @@ export class RouterSource {
   #secret: SecretWatch | undefined;
   readonly #tables = new Map<string, OwnerTable>();
   #published: PublishedStructure | undefined;
-  /** The last structure whose tables have all been asked for, and whose certificate is there. */
+  /** The last structure whose table watches have all synced and whose certificate is available. */
   #inForce: PublishedStructure | undefined;
 
   constructor(parts: SourceParts, signal: AbortSignal) {
@@ -86,7 +86,7 @@ export class RouterSource {
     this.#follow<ConfigMap>(configMap(routing), signal, (object) => this.#readStructure(object));
   }
 
-  /** Undefined until everything has been heard of once. */
+  /** Returns undefined until every watch has synced once. */
   view(): RouterView | undefined {
     if (this.#published !== undefined && this.#isKnown(this.#published)) this.#inForce = this.#published;
     if (this.#inForce === undefined || !this.#slices.hasSynced) return undefined;
@@ -116,7 +116,7 @@ export class RouterSource {
       read(object);
       changed();
     });
-    // One that is ended before has nothing to tell.
+    // A watch that is stopped before it syncs has nothing to report.
     watched.synced.then(changed, () => undefined);
     return watched;
   }
@@ -134,7 +134,7 @@ export class RouterSource {
       if (stateful.includes(service)) continue;
       end();
       this.#owners.delete(service);
-      // One that comes back under this name begins with epochs of its own.
+      // A new service with this name starts its own epochs.
       this.#tables.delete(service);
     }
   }
@@ -148,7 +148,7 @@ export class RouterSource {
     this.#owners.set(service, { watched, end: () => over.abort() });
   }
 
-  /** One that another takes the place of is shown until the other can be used. */
+  /** If the Secret's name changes, the old certificate is served until the new one is usable. */
   #watchSecret(secret: string | undefined): void {
     const before = this.#secret;
     if (before?.secret === secret) return;
@@ -170,7 +170,7 @@ export class RouterSource {
     watched.synced.then(tell, () => undefined);
   }
 
-  /** One that cannot be used, and one that is gone, leaves the last good one. */
+  /** The last good certificate is kept if the Secret is unusable or deleted. */
   #readSecret(watch: SecretWatch, object: TlsSecret | undefined): void {
     if (object === undefined) return;
     const certificate = this.#judged(() => certificateOf(object));
@@ -193,7 +193,7 @@ export class RouterSource {
     );
   }
 
-  /** What cannot be read is told, and what was known goes on. */
+  /** Logs unreadable data, so that the caller keeps the previous value. */
   #judged<T>(read: () => T): T | undefined {
     try {
       return read();
@@ -204,7 +204,7 @@ export class RouterSource {
   }
 }
 
-/** One ConfigMap by name: a router may read no others. */
+/** Selects one ConfigMap by name, because a router may not read any others. */
 function configMap(name: string): WatchChoice {
   return { type: RESOURCE_TYPES.ConfigMap, fieldSelector: `metadata.name=${name}` };
 }

@@ -1,53 +1,54 @@
-/** What a router sees of its application: what is published for it, where instances and other routers are. */
+/**
+ * A router's view of its application: the published configuration, and the addresses of the instances and its peers.
+ */
 import type { Certificate } from '../../routing/router/certificate.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { PublishedStructure } from '../../routing/router/published-structure.ts';
 
 export interface RouterView {
   readonly structure: PublishedStructure;
-  /** The one that the Secret had last and that can be used; with HTTPS. */
+  /** With HTTPS, the last usable certificate from the Secret. */
   readonly certificate?: Certificate;
   /** The newest table of each stateful service that has one. */
   readonly tables: ReadonlyMap<string, OwnerTable>;
-  /** Endpoints by service. */
+  /** The endpoints of each service. */
   readonly endpoints: ReadonlyMap<string, readonly Endpoint[]>;
   /** The other routers. */
   readonly peers: readonly RouterPeer[];
 }
 
-/** What a router sees, and what it remembers: endpoints that were given up are left out. */
+/** A view with the tracked state applied. Endpoints that were given up are left out. */
 export interface RecalledView extends RouterView {
-  /** Ids of the servers whose pins do not count any more, by service. */
+  /** The server ids whose stick-table entries are ignored, by service. */
   readonly freed: ReadonlyMap<string, ReadonlySet<number>>;
-  /** Ids of servers whose users were let go here, for the others. */
+  /** The ids of the servers whose users this router has released, to announce to its peers. */
   readonly released: ReadonlySet<number>;
-  /** Services whose newest table has waited for its owners for a while. */
+  /** The services whose newest table has been waiting for its owners for a while. */
   readonly overdue: ReadonlySet<string>;
-  /** The table by which HAProxy routes, of each service where that is known. */
+  /** The table that HAProxy routes by, for each service where that is known. */
   readonly inForce: ReadonlyMap<string, OwnerTable>;
-  /** Some endpoints have vanished, and may come back. */
+  /** Whether some endpoints have disappeared and may come back. */
   readonly isUnsettled: boolean;
 }
 
-/** A pod behind a service, as EndpointSlices tell of it. */
+/** A pod behind a service, as its EndpointSlice describes it. */
 export interface Endpoint {
   /** The pod's name, which is the instance id. */
   readonly name: string;
-  /** The pod's uid. */
+  /** The pod's UID. */
   readonly uid: string;
   readonly host: string;
   readonly port: number;
-  /** It answers its readiness probe and does not end. */
+  /** Whether it passes its readiness probe and is not terminating. */
   readonly ready: boolean;
-  /** It answers its readiness probe. */
+  /** Whether it passes its readiness probe. */
   readonly serving: boolean;
-  /** It ends. */
   readonly terminating: boolean;
 }
 
 export interface RouterPeer {
   readonly name: string;
   readonly host: string;
-  /** It answers its readiness probe, also while it ends. */
+  /** Whether it passes its readiness probe, even if it is terminating. */
   readonly serving: boolean;
 }

@@ -1,4 +1,4 @@
-/** One router of an application on a cluster: HAProxy, its driver, and the state API, from start to end. */
+/** The main function of a router pod, which runs HAProxy, its driver and the state API. */
 import { mkdir, readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import { createAdaptorServer } from '@hono/node-server';
@@ -10,24 +10,30 @@ import type { RouterSettings } from '../../platform/kubernetes/objects/router-se
 import { RouterSource, type WatchObjects } from './router-source.ts';
 import { stateApi } from './state-api.ts';
 
-/** How long clients have to take their connections elsewhere; ms. With the next one within the pod's 60 s. */
+/**
+ * How long clients have to reconnect elsewhere, in ms. Together with `FINISH_WITHIN` it fits into the pod's 60 s grace
+ * period.
+ */
 const LEAVE_WITHIN = 40_000;
-/** How long what is under way then may take to finish; ms. HAProxy keeps its pins that long without a successor. */
+/**
+ * How long the remaining requests then have to finish, in ms. A stopping HAProxy without a successor keeps its stick
+ * tables for that long.
+ */
 const FINISH_WITHIN = 4_000;
 
 export interface RouterRun {
   readonly settings: RouterSettings;
   readonly watch: WatchObjects;
   readonly log: (text: string) => void;
-  /** Aborted when the router should end, having served everybody. */
+  /** Aborted to start a graceful shutdown. */
   readonly interrupted: AbortSignal;
-  /** Aborted when it should end now. */
+  /** Aborted to stop immediately. */
   readonly hurried: AbortSignal;
 }
 
 /**
- * Runs until it is interrupted: then it is no longer ready, goes on serving until every node has heard of
- * that and every client has gone elsewhere, and ends.
+ * Runs until it is interrupted. It then reports itself unready, keeps serving until every node has noticed and every
+ * client has left, and returns.
  */
 export async function runRouter({ settings, watch, log, interrupted, hurried }: RouterRun): Promise<void> {
   await mkdir(settings.folder, { recursive: true, mode: 0o700 });

@@ -1,17 +1,14 @@
-/** Sends the clients of a router that ends elsewhere, while it goes on serving them. */
+/** Drains the client connections of a router that is shutting down, while it keeps serving them. */
 import { sleep } from '../../base/sleep.ts';
 import type { HaproxyRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { RouterUnreachable } from '../../routing/router/runtime/runtime-socket.ts';
 import type { HaproxyProcess } from './haproxy-process.ts';
 
 const POLL = 200;
-/** Nodes may hear late that the router ends: as long as clients come, more may come; ms. */
+/** How long no new connection must arrive, in ms. Nodes may learn of the shutdown late. */
 const QUIET = 2_000;
 
-/**
- * Fulfilled when nobody is connected, at the newest worker or at one before it, and nobody has come for a while; or at
- * the limit.
- */
+/** Resolves when no worker has a client and none has connected for a while, or when `limit` is aborted. */
 export async function untilDeserted(
   haproxy: HaproxyRouter,
   process: HaproxyProcess,
@@ -26,7 +23,7 @@ export async function untilDeserted(
   }
 }
 
-/** Clients are told again each time: a worker that has just taken over may not know it. */
+/** The shutdown flag is set again each time, because a worker that has just started may not have it. */
 async function look(
   haproxy: HaproxyRouter,
   process: HaproxyProcess,

@@ -1,26 +1,25 @@
 /**
- * Which peers of this pod's TCP connections have stopped to answer altogether, from the kernel's own table
- * (proc_net_tcp in Linux' documentation; `retrnsmt` counts timeouts without any acknowledgement). The kernel
- * of a machine acknowledges for a process that is slow or frozen, so only a dead machine, or one that is cut
- * off, stays silent. HAProxy could have the kernel give such connections up (`tcp-ut`), but not those of
- * servers that are added while it runs.
+ * Finds the remote hosts that no longer acknowledge this pod's TCP packets, from the kernel's connection table
+ * (proc_net_tcp in the Linux documentation; `retrnsmt` counts unacknowledged timeouts). A kernel acknowledges on behalf
+ * of a slow or frozen process, so only a dead or partitioned node stays silent. HAProxy can have the kernel abort such
+ * connections (`tcp-ut`), but not for servers that are added at runtime.
  */
 import { readFile } from 'node:fs/promises';
 import { endianness } from 'node:os';
 
-/** After 0.2, 0.6, 1.4 and 3 s. */
+/** The retransmission timeouts occur after 0.2, 0.6, 1.4 and 3 s. */
 const TIMEOUTS = 4;
 const TABLES = ['/proc/self/net/tcp', '/proc/self/net/tcp6'];
 const ESTABLISHED = '01';
 const RETRANSMITS = '01';
 
-/** Hosts as HAProxy prints them. Without IPv6 in the kernel there is no table of it. */
+/** Returns the hosts in the form that HAProxy prints. The IPv6 table is missing if the kernel has no IPv6. */
 export async function silentPeers(): Promise<ReadonlySet<string>> {
   const texts = TABLES.map(async (path) => readFile(path, 'latin1').catch(() => ''));
   return new Set((await Promise.all(texts)).flatMap((text) => silentIn(text, endianness())));
 }
 
-/** The remote addresses of connections that the other side has left without any answer for 3 s. */
+/** Returns the remote addresses of connections that have gone unacknowledged for 3 s. */
 export function silentIn(table: string, byteOrder: 'BE' | 'LE'): string[] {
   return table.split('\n').flatMap((line) => {
     const [, , remote = '', state, , timer = '', timeouts = ''] = line.trim().split(/\s+/);
@@ -30,7 +29,7 @@ export function silentIn(table: string, byteOrder: 'BE' | 'LE'): string[] {
   });
 }
 
-/** Words of 32 bits in the order of the machine's bytes, in hexadecimal, a colon, the port. */
+/** Parses an address that is written as hex 32-bit words in host byte order, a colon, and the port. */
 function hostOf(remote: string, byteOrder: 'BE' | 'LE'): string {
   const words = remote.slice(0, remote.indexOf(':')).match(/.{8}/g) ?? [];
   const bytes = Buffer.concat(
@@ -42,7 +41,7 @@ function hostOf(remote: string, byteOrder: 'BE' | 'LE'): string {
   return bytes.length === 4 ? bytes.join('.') : ipv6(bytes);
 }
 
-/** In its usual short form. */
+/** Formats an IPv6 address in its canonical short form. */
 function ipv6(bytes: Buffer): string {
   const groups = Array.from({ length: 8 }, (_, group) => bytes.readUInt16BE(group * 2).toString(16));
   return new URL(`http://[${groups.join(':')}]`).hostname.slice(1, -1);

@@ -1,24 +1,24 @@
 /**
- * The state API of a router: for the kubelet's probes, the other routers, the containers that hold the end
- * of an instance back, and the controller. Everything but the probes needs the application's internal token.
+ * A router's state API, which the kubelet's probes, other routers, drain sidecars and the controller use. Everything
+ * except the probes needs the application's internal token.
  */
 import { Hono } from 'hono';
 import { isSameSecret } from '../../base/digest.ts';
 import { TOKEN_HEADER, type InstanceState, type RouterState } from '../../routing/router/router-state.ts';
 
-/** What a router can be asked. Each rejects while HAProxy does not answer. */
+/** The queries behind the API. Each rejects while HAProxy does not respond. */
 export interface AskedRouter {
   readonly isReady: boolean;
   readonly token: () => Promise<string>;
   state(): Promise<RouterState>;
   instance(service: string, name: string): Promise<InstanceState>;
-  /** Lets the users of an instance go to others, for good; fulfilled when that has happened. */
+  /** Releases an instance's users to other instances, and resolves when that is done. */
   release(service: string, name: string): Promise<void>;
-  /** The instance that a user is pinned to. */
+  /** Returns the instance that a user's sticky session points to. */
   pinOf(service: string, key: string): Promise<string | undefined>;
 }
 
-/** The API as a Hono application; testable without a port. */
+/** Returns the API as a Hono application, which can be tested without a port. */
 export function stateApi(router: AskedRouter): Hono {
   const api = new Hono();
   api.get('/live', (c) => c.text('live\n'));

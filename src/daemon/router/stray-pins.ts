@@ -1,33 +1,33 @@
 /**
- * Frees users pinned to instances that have gone. Every router clears them when it takes the instance out,
- * but not at the same moment: one that is later teaches such a pin to the others again. So those that went a
- * short while ago are cleared again, and now and then whatever no endpoint has. A pin to an instance that
- * only this router has not heard of is given time: it is cleared when two looks in a row found it.
+ * Clears stick-table entries for instances that are gone. Every router clears them when it removes the instance, but
+ * not at the same moment, so a later one replicates them back to the others. Entries for recently removed instances are
+ * therefore cleared repeatedly, and those without any endpoint periodically. An instance may be unknown only to this
+ * router, so its entries are only cleared when two scans in a row find them.
  */
 import type { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
 
-/** How long after one look for unknown ids comes the next; ms. */
+/** The interval between scans for unknown ids, in ms. */
 const LOOK_EVERY = 30_000;
 
-/** Ids of servers by stateful service. */
+/** Server ids by stateful service. */
 export interface PinIds {
-  /** Of all endpoints. */
+  /** The ids of all endpoints. */
   readonly known: ReadonlyMap<string, readonly number[]>;
-  /** Of those whose pins do not count any more. */
+  /** The ids whose entries are ignored. */
   readonly freed: ReadonlyMap<string, ReadonlySet<number>>;
 }
 
 export class StrayPins {
   readonly #pins: SharedPins;
   #lookedAt = 0;
-  /** What the last look found, by service. */
+  /** The unknown ids from the last scan, by service. */
   #found: ReadonlyMap<string, ReadonlySet<number>> = new Map();
 
   constructor(pins: SharedPins) {
     this.#pins = pins;
   }
 
-  /** @param ids by stateful service @param now ms of a clock that never goes back */
+  /** @param now in ms on a monotonic clock */
   async sweep(ids: PinIds, now: number, signal: AbortSignal): Promise<void> {
     const { known, freed } = ids;
     for (const service of known.keys()) {
@@ -40,7 +40,7 @@ export class StrayPins {
     this.#found = found;
   }
 
-  /** @returns ids that nobody has, those cleared now left out */
+  /** @returns the unknown ids that were not cleared in this scan */
   async #look(service: string, known: readonly number[], signal: AbortSignal): Promise<ReadonlySet<number>> {
     const strays = await this.#pins.strays(service, known, signal);
     const before = this.#found.get(service);

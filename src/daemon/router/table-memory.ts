@@ -1,12 +1,12 @@
 /**
- * What a router remembers of owner tables: by which one HAProxy routes, which tells only its epoch, and since when
- * the newest one is known.
+ * Tracks a router's owner tables: the one that HAProxy routes by, of which HAProxy only reports the epoch, and since
+ * when the newest one has been known.
  */
 import type { ObservedRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
 import type { RecalledView } from './router-view.ts';
 
-/** How long a newer table waits for its owners while the one in force has none to send some users to; ms. */
+/** How long a newer table waits for its owners while the active table also has unusable owners, in ms. */
 export const OWNERS_AWAITED = 2_000;
 
 interface Seen {
@@ -15,10 +15,13 @@ interface Seen {
 }
 
 export class TableMemory {
-  /** The newest of each service, and before it the one in force where that is another one. */
+  /** For each service, the active table (if it differs) followed by the newest. */
   #seen: ReadonlyMap<string, readonly Seen[]> = new Map();
 
-  /** Takes in what is seen. @param now ms of a clock that never goes back */
+  /**
+   * Records the current tables.
+   * @param now in ms on a monotonic clock
+   */
   recall(
     tables: ReadonlyMap<string, OwnerTable>,
     backends: ObservedRouter['backends'],
@@ -38,7 +41,7 @@ export class TableMemory {
   }
 }
 
-/** Those before the one in force are over; those after it have been passed over for the newest. */
+/** Keeps only the active and the newest table. Older ones are obsolete, and those in between were skipped. */
 function next(known: readonly Seen[], news: Seen, inForce: number): Seen[] {
   const isKnown = known.at(-1)?.table.epoch === news.table.epoch;
   const all = isKnown ? known : [...known, news];

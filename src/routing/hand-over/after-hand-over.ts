@@ -1,6 +1,6 @@
 /**
- * The tables that hand-overs lead to. Users wait for them, and there are many: as long as nobody is named for the first or
- * the last time, only what changes is looked at.
+ * Computes the table that results from a handoff. There are many of these and users wait for each, so only the changed
+ * slots are touched unless a member joins or drops out.
  */
 import { NOBODY } from '../owner-table.ts';
 import type { CopiedTable } from './copied-table.ts';
@@ -9,12 +9,15 @@ import type { HandOver } from './next-change.ts';
 
 type Given = Pick<HandOver, 'to' | 'as'>;
 
-/** The table once `to` has been sent these slots' sessions: one member that has everything stays a member. */
+/**
+ * Returns the table after `to` has received these slots' sessions. One member that has all the sessions always remains
+ * an owner or backup owner.
+ */
 export function afterHandOver(inForce: CopiedTable, given: Given, slots: readonly number[]): CopiedTable {
   return editedTable(inForce, given, slots) ?? newTable(inForce, given, slots);
 }
 
-/** With whoever is named since, and without whoever is not named any more. */
+/** Rebuilds the table, which adds new members and drops those without slots. */
 function newTable(inForce: CopiedTable, { to, as }: Given, slots: readonly number[]): CopiedTable {
   const draft = draftOf(inForce, [to]);
   const { owners, seconds, members } = draft;
@@ -32,7 +35,7 @@ function seatsAfter(
   return [taker, second === NOBODY || second === taker ? owner : second];
 }
 
-/** Undefined when the table has to name others than the one in force. */
+/** Edits a copy of the table. Returns undefined if the set of members changes. */
 function editedTable(
   inForce: CopiedTable,
   { to, as }: Given,
@@ -73,7 +76,7 @@ function editedTable(
   return [...before].every(isNamed) ? next : undefined;
 }
 
-/** The table in which nobody has anything: the application ends, and its sessions with it. */
+/** Returns a table without owners, for when the application shuts down and its sessions end. */
 export function tableOfNobody(inForce: CopiedTable): CopiedTable {
   return followingTable(inForce, draftOf(undefined, []), { service: inForce.service });
 }

@@ -1,7 +1,7 @@
 /**
- * A table with second owners in as few characters as can be: an object of Kubernetes has room for 1 MiB. What a
- * router reads of it stands there as in any other table; the rest is kept byte by byte of the numbers, since their
- * upper bytes are mostly the same. 100 instances after 100,000 changes at random come to 0.85 MB.
+ * A compact encoding of a table with backup owners, because a Kubernetes object holds only 1 MiB. The fields that a
+ * router reads are encoded as in any other table. The other arrays are split into byte planes, since their high bytes
+ * are mostly equal and compress well. 100 instances after 100,000 random changes take 0.85 MB.
  */
 import { deflateSync, inflateSync } from 'node:zlib';
 import { OperationError } from '../../base/errors.ts';
@@ -14,7 +14,10 @@ export interface CompactTable extends EncodedTable {
   readonly copies: {
     readonly instances: Readonly<Record<string, Omit<Member, 'id'>>>;
     readonly gone: readonly string[];
-    /** Base64 of deflated bytes: of all second owners the lower byte, then the upper one; so on for the other numbers. */
+    /**
+     * The deflated planes in base64: the low bytes of all backup owners, then their high bytes, and likewise for the
+     * other arrays.
+     */
     readonly planes: string;
   };
 }
@@ -43,7 +46,9 @@ export function encodeCompact(table: CopiedTable): CompactTable {
   };
 }
 
-/** As all loops over all slots, a function of its own: users wait for it. */
+/**
+ * Like every loop over all slots, this is a separate function so that V8 optimizes it. Users are waiting while it runs.
+ */
 function writePlane(plane: Uint8Array, numbers: Uint16Array | Uint32Array, shift: number): void {
   for (let slot = 0; slot < numbers.length; slot += 1) plane[slot] = (numbers[slot] ?? 0) >>> shift;
 }
@@ -53,7 +58,7 @@ function readPlane(numbers: Uint16Array | Uint32Array, plane: Uint8Array, shift:
     numbers[slot] = (numbers[slot] ?? 0) | ((plane[slot] ?? 0) << shift);
 }
 
-/** @throws OperationError when `value` is not a table in this form */
+/** @throws OperationError when `value` is not a table in this encoding */
 export function decodeCompact(value: unknown): CopiedTable {
   const { copies, ...plain } = value as CompactTable;
   if (!Array.isArray(copies.gone)) throw damaged('nothing is said of who has ended');

@@ -1,22 +1,25 @@
 /**
- * The owner table of a service that hands sessions over. Besides its owner a slot has a second owner, who has a
- * copy of the slot's sessions, a term, and for both the epoch from which on they have been members; by these
- * whoever is told about a slot knows what is newer (docs/session-handoff.md). Members are told apart by incarnation:
- * one that started again has forgotten everything, whatever its id.
+ * The owner table of a service with handoff. Besides its owner, each slot has a backup owner that holds a replica of
+ * its sessions, a term, and the epoch since which each of the two has held the slot. These let an instance tell which
+ * information about a slot is newer (docs/hand-over.md). Members are identified by run id, because a restarted instance
+ * has lost all its sessions even though it keeps its id.
  */
 import type { Member, ToldTable } from '../../protocol/told-table.ts';
 import type { OwnerTable } from '../owner-table.ts';
 
 export interface CopiedTable extends OwnerTable {
-  /** Everyone the table names, in the order of `owners`, which has their ids. */
+  /** All members, in the same order as their ids in `owners`. */
   readonly members: readonly Member[];
-  /** Incarnations that are known to have ended, the latest last. */
+  /** The run ids that are known to have exited, oldest first. */
   readonly gone: readonly string[];
-  /** Per slot the index of who has the copy, or `NOBODY`. Not to be written to, as all that follow. */
+  /** For each slot, the index of its backup owner, or `NOBODY`. This array and those below must not be modified. */
   readonly seconds: Uint16Array;
-  /** Per slot the epoch in which owner or second owner last changed. */
+  /** For each slot, the epoch in which its owner or backup owner last changed. */
   readonly terms: Uint32Array;
-  /** Per slot the epoch from which on the owner has been one of the two without a break; 0 for nobody. */
+  /**
+   * For each slot, the epoch since which its owner has continuously been its owner or backup owner. It is 0 without an
+   * owner.
+   */
   readonly ownerSince: Uint32Array;
   readonly secondSince: Uint32Array;
 }
@@ -25,12 +28,12 @@ export function isCopied(table: OwnerTable | undefined): table is CopiedTable {
   return table !== undefined && 'seconds' in table;
 }
 
-/** The table as instances know it. */
+/** Converts a table to the form that instances receive. */
 export function toldTable({ slots, gone, ...table }: CopiedTable): ToldTable {
   return { ...table, owners: slots, gone: new Set(gone) };
 }
 
-/** The same the other way round. */
+/** Converts a table from the form that instances receive. */
 export function copiedTable({ owners, gone, ...table }: ToldTable): CopiedTable {
   return { ...table, owners: table.members.map(({ id }) => id), slots: owners, gone: [...gone] };
 }

@@ -1,16 +1,16 @@
-/** Where the table of a service that hands sessions over will get to, if nothing else happens meanwhile. Pure. */
+/** Predicts the table that a service with handoff converges to if nothing else happens. Pure. */
 import type { CopiedTable } from './copied-table.ts';
 import { afterHandOver } from './after-hand-over.ts';
 import { nextChange } from './next-change.ts';
 import { STEP_SIZES } from './slots-at-a-time.ts';
 import type { Participant } from './situation.ts';
 
-/** No way to even shares is longer: each change empties a giver or fills a taker. */
+/** An upper bound for reaching even shares, since each change exhausts a source or fills a target. */
 const MOST_CHANGES = 5_000;
 
 /**
- * The table once owners have settled; copies may still move.
- * @param ids of the instances that are to be members; others that the table names leave
+ * Returns the table once the owners have settled. Session replicas may still move after that.
+ * @param ids the desired members; any others in the table are drained
  */
 export function expectedTable(inForce: CopiedTable, ids: readonly string[]): CopiedTable {
   const wanted = new Set(ids);

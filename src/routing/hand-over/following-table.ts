@@ -1,26 +1,26 @@
-/** The table that follows from another one and from who is to have what. Pure. */
+/** Builds the next owner table from the previous one and a draft of the new assignment. Pure. */
 import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import type { CopiedTable } from './copied-table.ts';
 
-/**
- * Who has what, as arrays that may be written to: the draft of a table. Those whom the table before names come first
- * and keep their places.
- */
+/** A mutable assignment of slots. The members of the previous table come first and keep their indexes. */
 export interface Draft {
   readonly members: readonly Member[];
-  /** By slot: index into `members`, or `NOBODY`. */
+  /** For each slot, an index into `members`, or `NOBODY`. */
   readonly owners: Uint16Array;
   readonly seconds: Uint16Array;
 }
 
-/** The places of a slot's two, each `NOBODY` for nobody. */
+/** Returns the indexes of a slot's owner and backup owner. Each may be `NOBODY`. */
 export function placesAt({ owners, seconds }: Draft, slot: number): { owner: number; second: number } {
   return { owner: owners[slot] ?? NOBODY, second: seconds[slot] ?? NOBODY };
 }
 
-/** A draft that changes nothing. @param more who may be named besides those that the table names */
+/**
+ * Returns a draft that equals the table.
+ * @param more additional members that may be given slots
+ */
 export function draftOf(table: CopiedTable | undefined, more: readonly Member[]): Draft {
   const named = new Set(table?.members.map(({ incarnation }) => incarnation));
   return {
@@ -30,19 +30,19 @@ export function draftOf(table: CopiedTable | undefined, more: readonly Member[])
   };
 }
 
-/** What is known about the next table besides who has what. */
+/** The inputs of the next table other than the assignment. */
 export interface Following {
   readonly service: string;
-  /** Who has ended since. */
+  /** The run ids that have exited since the previous table. */
   readonly gone?: readonly string[];
-  /** An epoch that is in use already though the table before does not know it. */
+  /** An epoch that is already in use, although it is newer than the previous table. */
   readonly after?: number;
 }
 
-/** So many of those that have ended are remembered: instances ask only about owners of the table before. */
+/** The number of exited run ids that are kept. Instances only ask about the owners of the previous table. */
 const GONE_KEPT = 200;
 
-/** The table that follows `previous`, of which `draft` was made. It names those only who have a slot. */
+/** Returns the table that follows `previous`, from which `draft` was made. It only lists members that have a slot. */
 export function followingTable(
   previous: CopiedTable | undefined,
   draft: Draft,
@@ -63,7 +63,7 @@ export function followingTable(
   };
 }
 
-/** Since when things are as they are. Nothing is made for a slot but its numbers; see `stretchesAfter`. */
+/** Computes the terms and the `since` epochs, without allocating anything for a single slot. */
 function epochsOf(
   before: typeof NO_TABLE,
   draft: Draft,
@@ -72,14 +72,15 @@ function epochsOf(
   const terms = new Uint32Array(SLOTS).fill(epoch);
   const ownerSince = new Uint32Array(SLOTS).fill(epoch);
   const secondSince = new Uint32Array(SLOTS).fill(epoch);
-  // Somebody knows tables that are lost. By its term every slot counts as changed since, so that differences have it all.
+  // If epochs were skipped, some instance knows tables that are lost. Every slot then gets a new term, so that deltas
+  // include all slots.
   if (epoch === before.epoch + 1) keepTerms(terms, draft, before);
   keepSince(ownerSince, draft.owners, before);
   keepSince(secondSince, draft.seconds, before);
   return { terms, ownerSince, secondSince };
 }
 
-/** Where both are the same as before. */
+/** Keeps the term of each slot whose owner and backup owner are unchanged. */
 function keepTerms(terms: Uint32Array, { owners, seconds }: Draft, before: typeof NO_TABLE): void {
   const { slots: ownersBefore, seconds: secondsBefore, terms: termsBefore } = before;
   for (let slot = 0; slot < termsBefore.length; slot += 1)
@@ -87,7 +88,7 @@ function keepTerms(terms: Uint32Array, { owners, seconds }: Draft, before: typeo
       terms[slot] = termsBefore[slot] ?? 0;
 }
 
-/** It is carried over when a member stays a member, whether as owner or as second owner; 0 for nobody. */
+/** Keeps a member's `since` epoch while it holds the slot in either role. The epoch is 0 if the role is vacant. */
 function keepSince(since: Uint32Array, places: Uint16Array, before: typeof NO_TABLE): void {
   const { slots: owners, seconds, ownerSince, secondSince } = before;
   const nobody = NOBODY;
@@ -105,10 +106,13 @@ function renumbered(numbers: Uint16Array, places: Uint16Array): Uint16Array {
   return found;
 }
 
-/** The place of no instance, nor of nobody. */
+/** An index that matches neither a member nor `NOBODY`. */
 const UNKNOWN = NOBODY - 1;
 
-/** What there is before the first table: it knows of no slot, but is as long as any, which the loops over slots are optimised for. */
+/**
+ * The predecessor of the first table. It matches no slot, but its arrays have the usual length, for which the loops are
+ * optimized.
+ */
 const NO_TABLE: Pick<
   CopiedTable,
   'epoch' | 'gone' | 'slots' | 'seconds' | 'terms' | 'ownerSince' | 'secondSince'
@@ -126,7 +130,7 @@ function mark(used: Uint8Array, places: Uint16Array): void {
   for (let slot = 0; slot < places.length; slot += 1) used[places[slot] ?? 0] = 1;
 }
 
-/** Those who have a slot, by their ids, and by index into the draft's members the place of each. */
+/** Returns the members that have a slot, sorted by id, and a map from their draft indexes to their new indexes. */
 function namedMembers({ members, owners, seconds }: Draft): { members: Member[]; places: Uint16Array } {
   const used = new Uint8Array(NOBODY + 1);
   mark(used, owners);

@@ -1,11 +1,10 @@
 /**
- * How the table of a service that hands sessions over gets to where it should be: the next change, from the
- * table in force and what is known of the instances. Pure, and level-based: nothing is remembered between
- * two changes, so whoever takes over goes on from the table in force.
+ * The handoff planner. It derives the next change to an owner table from the active table and the instances' state. It
+ * is level-based and keeps no state between changes, so a new controller simply continues from the active table. Pure.
  *
- * What always holds: a slot leaves an owner that lives only by a hand-over, and a second owner that may live only
- * after another one has the copy. Who is replaced without either has ended, or is silent and somebody who has
- * everything takes over.
+ * Invariants: a slot only leaves a live owner through a handoff, and only leaves a possibly live backup owner after
+ * another instance has the replica. A member is only replaced without either if it has exited, or if it is unresponsive
+ * and its successor has all the sessions.
  */
 import type { Member } from '../../protocol/told-table.ts';
 import { NOBODY } from '../owner-table.ts';
@@ -17,7 +16,7 @@ import { chooseMove, countsOf, evenShares } from './shares.ts';
 import { isHeard, whereaboutsOf, viewOf, type Situation, type View } from './situation.ts';
 import { slotsAtATime } from './slots-at-a-time.ts';
 
-/** Asks the owner `from` to give slots to `to`, under the epoch after the one in force. */
+/** Asks the owner `from` to send slots to `to`, for the epoch after the active one. */
 export interface HandOver {
   readonly kind: 'hand-over';
   readonly service: string;
@@ -25,17 +24,17 @@ export interface HandOver {
   readonly from: Member;
   readonly to: Member;
   readonly as: 'owner' | 'second';
-  /** At least one; ascending. */
+  /** At least one slot, in ascending order. */
   readonly slots: readonly number[];
-  /** How many of them are to be on their way together: each time has a table of its own. */
+  /** The batch size. Each batch produces its own table. */
   readonly atATime: number;
-  /** Of the table that follows; see `TableChange`. */
+  /** The reason to record for the resulting table; see `TableChange`. */
   readonly reason: string;
 }
 
 export type Change = Publish | HandOver;
 
-/** What to do next; undefined when the table is as it should be, or nothing can be done now. */
+/** Returns the next change, or undefined if the table is settled or nothing can be done now. */
 export function nextChange(situation: Situation): Change | undefined {
   const view = viewOf(situation);
   const lost = replaceLost(view);
@@ -46,10 +45,13 @@ export function nextChange(situation: Situation): Change | undefined {
   return moveCopies(view, best, 'leaving') ?? handOver(view, 'anybody') ?? moveCopies(view, best, 'anybody');
 }
 
-/** What those have that leave goes first: their time is limited. */
+/** Slots move off draining instances first, because their time is limited. */
 type From = 'leaving' | 'anybody';
 
-/** Nothing moves, but the epoch under which slots were frozen is used up. */
+/**
+ * Cancels an unfinished handoff with a table in which nothing moves. That uses up the epoch for which slots were
+ * frozen.
+ */
 function callOff({ situation, draft }: View): Publish | undefined {
   const { inForce, isFrozen, service, after } = situation;
   if (inForce === undefined || !(isFrozen || after > inForce.epoch)) return undefined;
@@ -57,7 +59,7 @@ function callOff({ situation, draft }: View): Publish | undefined {
   return { kind: 'publish', table, reason: 'a hand-over was left half done' };
 }
 
-/** From one owner to another. */
+/** Moves slots from one owner to another. */
 function handOver(view: View, from: From): HandOver | undefined {
   const { draft, able, participants, situation } = view;
   const { postponed } = situation;
@@ -76,7 +78,7 @@ function isLeaving({ participants }: View, place: number): boolean {
   return participants[place]?.state === 'leaving';
 }
 
-/** From one second owner to another. */
+/** Moves session replicas from one backup owner to another. */
 function moveCopies(view: View, best: Uint16Array, whose: From): Change | undefined {
   const { draft, situation } = view;
   const { inForce, service } = situation;
@@ -103,7 +105,10 @@ function moveCopies(view: View, best: Uint16Array, whose: From): Change | undefi
   };
 }
 
-/** Those whose copy is not at its best place. What has none yet is as urgent as what is at somebody who leaves. */
+/**
+ * Returns the slots whose replica is not on the best backup owner. A missing replica is as urgent as one on a draining
+ * instance.
+ */
 function slotsToCopy(view: View, best: Uint16Array, whose: From): number[] {
   const { owners, seconds } = view.draft;
   const isDue = (second: number): boolean =>

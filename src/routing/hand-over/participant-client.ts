@@ -1,19 +1,22 @@
-/** What a controller asks of the instances of a service that hands sessions over, as docs/session-handoff.md has it. */
+/** The controller's client for the handoff protocol, which docs/hand-over.md describes. */
 import { z } from 'zod';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/told-table.ts';
 import { isAboutEpoch, type ToldTexts } from '../../protocol/told-texts.ts';
 
-/** As long as it takes to be called silent: an answer that is only late has to be heard before that. */
+/**
+ * This equals the time after which an instance counts as unresponsive, so that a late response is not cut off before
+ * then.
+ */
 const STATE_TIMEOUT_MS = 3_000;
 const TABLE_TIMEOUT_MS = 1_000;
-/** Two waits of 5 s at the owner, and the sending. */
+/** This covers two waits of 5 s at the owner, plus the transfer. */
 const HAND_OVER_TIMEOUT_MS = 15_000;
 
 const stateAnswer = z.object({
   instance: z.string(),
   incarnation: z.string().min(1),
-  /** It was told to end. */
+  /** Whether it has been told to stop. */
   leaving: z.boolean().optional(),
   epoch: z.int(),
   frozenFor: z.int(),
@@ -25,7 +28,7 @@ const stateAnswer = z.object({
   unreadable: z.int().default(0),
 });
 
-/** What an instance tells of itself; counts are of slots, and of sessions for the last three. */
+/** The state that an instance reports. The last three fields count sessions, and the other counts are of slots. */
 export type ParticipantAnswer = z.infer<typeof stateAnswer>;
 
 const shownTable = z.object({ epoch: z.int() });
@@ -38,19 +41,25 @@ export interface HandOverOrder {
   readonly as: 'owner' | 'second';
 }
 
-/** @throws OperationError when there is no answer, or not the right one */
+/** @throws OperationError when the request fails or the response is invalid */
 export async function askState(url: string, token: string): Promise<ParticipantAnswer> {
   const answer = await ask({ url: `${url}/state`, token, method: 'GET', timeoutMs: STATE_TIMEOUT_MS });
   return stateAnswer.parse(answer);
 }
 
-/** The epoch of the table that an instance can show. @throws OperationError when it shows none */
+/**
+ * Returns the epoch of the table that an instance actually holds.
+ * @throws OperationError when it has none
+ */
 export async function askTableEpoch(url: string, token: string): Promise<number> {
   const answer = await ask({ url: `${url}/table`, token, method: 'GET', timeoutMs: TABLE_TIMEOUT_MS });
   return shownTable.parse(answer).epoch;
 }
 
-/** Tells what has changed, and the whole table to whoever needs it. @throws OperationError when it was not taken */
+/**
+ * Sends the delta, or the full table if the instance needs it.
+ * @throws OperationError when the table is not accepted
+ */
 export async function tellTable(url: string, token: string, table: ToldTexts): Promise<void> {
   const tell = (body: string): Promise<Answer> =>
     send({ url: `${url}/table`, token, method: 'PUT', body, timeoutMs: TABLE_TIMEOUT_MS });
@@ -61,7 +70,10 @@ export async function tellTable(url: string, token: string, table: ToldTexts): P
   if (last.status !== 200) throw new OperationError(`PUT ${url}/table answers ${last.status}: ${last.text}`);
 }
 
-/** The slots of which the owner knows that the other has them. @throws OperationError */
+/**
+ * Returns the slots that the owner confirms the target has received.
+ * @throws OperationError
+ */
 export async function askHandOver(url: string, token: string, order: HandOverOrder): Promise<number[]> {
   const body = JSON.stringify(order);
   const timeoutMs = HAND_OVER_TIMEOUT_MS;
@@ -69,7 +81,7 @@ export async function askHandOver(url: string, token: string, order: HandOverOrd
     .slots;
 }
 
-/** Whether nobody listened where an instance was asked. @param error of a question */
+/** Returns whether a request failed because the connection was refused. */
 export function isRefusal(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   return errorCode(error) === 'ECONNREFUSED' || isRefusal(error.cause);

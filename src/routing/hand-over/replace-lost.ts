@@ -1,6 +1,6 @@
 /**
- * The table without those who are lost: the second owner takes over from an owner that has ended, or is silent while the
- * second owner has everything.
+ * Removes lost members from an owner table. The backup owner is promoted if the owner has exited, or if the owner is
+ * unresponsive and the backup owner has all the sessions.
  */
 import { listed } from '../../base/format.ts';
 import type { Member } from '../../protocol/told-table.ts';
@@ -15,18 +15,21 @@ export interface Publish {
   readonly kind: 'publish';
   readonly table: CopiedTable;
   readonly reason: string;
-  /** Both owners of some slots have died. */
+  /** Set when both the owner and the backup owner of some slots have died. */
   readonly losesSessions?: true;
 }
 
-/** The first table, and one without those that are lost: the second owner takes over, somebody else has the copy. */
+/**
+ * Returns the first table, or a table without the lost members, in which backup owners are promoted and new ones are
+ * chosen.
+ */
 export function replaceLost(view: View): Publish | undefined {
   const { draft, able, participants, situation } = view;
   const { inForce, service, after } = situation;
   const empty = dropLost(view);
   if (empty === undefined) return undefined;
   if (empty.length > 0) fill(draft.owners, able, empty);
-  // Whoever is left alone has nobody for its copies, and users wait.
+  // A sole survivor has no possible backup owner, so the search is skipped while users wait.
   if (able.length > 1) addSeconds(draft, bestSeconds(draft, able, whereaboutsOf(view)));
   const gone = draft.members.filter((_, place) => participants[place] === undefined);
   const withoutCopy =
@@ -49,7 +52,10 @@ function addSeconds({ owners, seconds }: Draft, best: Uint16Array): void {
     if (seconds[slot] === nobody && owners[slot] !== nobody) seconds[slot] = best[slot] ?? nobody;
 }
 
-/** Takes out of the draft who is lost; gives the slots that nobody has then, undefined when nobody is lost. */
+/**
+ * Removes the lost members from the draft. Returns the slots that are left without an owner, or undefined if no member
+ * is lost.
+ */
 function dropLost(view: View): number[] | undefined {
   const { owners, seconds } = view.draft;
   const [heard, living] = standings(view);
@@ -66,7 +72,7 @@ function dropLost(view: View): number[] | undefined {
   return isLost ? empty : undefined;
 }
 
-/** Mostly none, and this is asked of every slot in every round. */
+/** Returns the slots that may have lost a member. This loop runs at every reconciliation and usually finds none. */
 function slotsToJudge({ owners, seconds }: Draft, heard: Uint8Array, living: Uint8Array): number[] {
   const found: number[] = [];
   for (let slot = 0; slot < owners.length; slot += 1)
@@ -74,7 +80,9 @@ function slotsToJudge({ owners, seconds }: Draft, heard: Uint8Array, living: Uin
   return found;
 }
 
-/** By place, 1 for whoever is heard, and 1 for whoever is not known to have ended, as for nobody. */
+/**
+ * Returns two flags for each member index: whether it responds, and whether it may be alive. `NOBODY` counts as alive.
+ */
 function standings(view: View): [heard: Uint8Array, living: Uint8Array] {
   const heard = new Uint8Array(NOBODY + 1);
   const living = new Uint8Array(NOBODY + 1);
@@ -86,7 +94,10 @@ function standings(view: View): [heard: Uint8Array, living: Uint8Array] {
   return [heard, living];
 }
 
-/** Who is to own a slot that has lost a member; `NOBODY` for whoever has room, and the word when no member is lost. */
+/**
+ * Returns the new owner of a slot that has lost a member, or `NOBODY` if any instance with room should get it. The
+ * string `nobody` means that no member is lost.
+ */
 function replacement(view: View, slot: number): number | 'nobody' {
   const { draft, participants, able } = view;
   const { owner, second } = placesAt(draft, slot);
@@ -96,14 +107,17 @@ function replacement(view: View, slot: number): number | 'nobody' {
   return mayLive || able.length === 0 ? 'nobody' : NOBODY;
 }
 
-/** A silent owner may be alive, and so may be all that there is of the slot's sessions. */
+/** An unresponsive owner may be alive, and may hold the only complete copy of the slot's sessions. */
 function isLeftToOwner({ draft, participants, situation }: View, slot: number): boolean {
   const { owner, second } = placesAt(draft, slot);
   const since = situation.inForce?.secondSince[slot] ?? 0;
   return participants[owner] !== undefined && !hasEverything(participants[second], slot, since);
 }
 
-/** By its own word. Whoever knows an older table than the one that made it a member lacks what came with that. */
+/**
+ * This relies on the instance's own report. If its table is older than the one that assigned it the slot, it lacks the
+ * sessions.
+ */
 function hasEverything(participant: Participant | undefined, slot: number, since: number): boolean {
   return participant !== undefined && participant.epoch >= since && !participant.lacking.has(slot);
 }

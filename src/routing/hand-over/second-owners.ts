@@ -1,7 +1,7 @@
 /**
- * Who has the copy of whose slots. The slots of each owner have their second owners in other zones than its own, or at least on
- * other nodes, where there are any, so that a zone or node that is lost takes no session with it; among those they are spread
- * evenly, so that whoever dies, nobody takes over more of its slots than another does.
+ * Chooses the backup owners. An owner's slots are backed up in other zones, or failing that on other nodes, so that
+ * losing a zone or node loses no session. Among those candidates they are spread evenly, so that the load of any failed
+ * instance is shared equally.
  */
 import { NOBODY } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
@@ -9,10 +9,10 @@ import type { Draft } from './following-table.ts';
 import type { Whereabouts } from './situation.ts';
 
 /**
- * The best second owner for every slot as an index into the draft's members, `NOBODY` where there is none. From the
- * present ones as few move as can be, within each owner's slots.
- * @param candidates who may be a second owner, as indexes in the order of their ids
- * @param places by index into the draft's members, where each runs
+ * Returns the best backup owner of every slot, as an index into the draft's members or `NOBODY`. Within each owner's
+ * slots, as few replicas as possible move.
+ * @param candidates the indexes of the possible backup owners, in id order
+ * @param places the node and zone of each member, by index
  */
 export function bestSeconds(
   { owners, seconds, members }: Draft,
@@ -28,7 +28,7 @@ export function bestSeconds(
   owning.forEach((owner, turn) => {
     const others = apartFrom(owner, candidates, places);
     if (others.length === 0) return;
-    // Whose share is rounded up differs from owner to owner, so that in the sum nobody has more than others.
+    // The candidate whose share is rounded up rotates from owner to owner, so that the totals stay even.
     const first = turn % others.length;
     const takers = [...others.slice(first), ...others.slice(0, first)];
     spread(slotsOf[owner] ?? [], takers, { seconds, best });
@@ -36,7 +36,7 @@ export function bestSeconds(
   return best;
 }
 
-/** Those in other zones; where there are none, those on other nodes, or whoever else there is. */
+/** Returns the candidates in other zones, or else those on other nodes, or else all others. */
 function apartFrom(
   owner: number,
   candidates: readonly number[],
@@ -49,7 +49,7 @@ function apartFrom(
   return apart ?? others;
 }
 
-/** Shares slots out so that takers differ by one at most; who has a slot keeps it, up to the share. */
+/** Distributes slots so that the targets differ by at most one. A target keeps its current slots up to its share. */
 function spread(
   slots: readonly number[],
   takers: readonly number[],
@@ -74,10 +74,7 @@ function spread(
   }
 }
 
-/**
- * By place, how many of the slots each taker should have, 0 for others; whoever has most gets one more where they can't
- * have the same.
- */
+/** Returns each target's share, by member index. The remainder goes to those that already hold the most. */
 function roomOf(slots: readonly number[], takers: readonly number[], seconds: Uint16Array): Uint32Array {
   const held = new Uint32Array(NOBODY + 1);
   for (const slot of slots) {

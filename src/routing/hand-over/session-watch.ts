@@ -1,63 +1,69 @@
 /**
- * Listens to the instances of services that hand sessions over. Who does not answer does not hold the others
- * up, and is called silent only after this watch itself has listened for a while: time for which this process stood still,
- * or was too busy to ask, does not count, nor does time for which the instance had no processor to answer on. An answer
- * under an epoch that cannot be is none: epochs that nobody has would be used up, and users wait for whoever never takes a
- * table.
+ * Polls the instances of services with handoff, and detects unresponsive ones. One slow instance does not delay the
+ * others. An instance only counts as unresponsive after this watch has actively polled it for a while: time in which
+ * this process was paused or busy does not count, nor does time in which the instance was starved of CPU. A response
+ * with an impossible epoch counts as no response, because it would use up epochs, and users would wait for an instance
+ * that never accepts a table.
  */
 import { OperationError } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { askState, askTableEpoch, isRefusal, type ParticipantAnswer } from './participant-client.ts';
 
-/** An instance that may be asked. */
+/** An instance to poll. */
 export interface Listened {
-  /** Instance id. */
+  /** The instance id. */
   readonly id: string;
-  /** One for each start of it. */
+  /** The run id. */
   readonly life: string;
   readonly url: string;
   readonly token: string;
-  /** Epoch of the table in force, as far as is known; 0 for none. Asked again when an answer is there: tables may follow fast. */
+  /**
+   * Returns the epoch of the active table, or 0. It is called when the response arrives, because tables can change
+   * quickly.
+   */
   readonly newest: () => number;
-  /** For how long it has waited for a processor in its life, where that is known; ms. */
+  /** Its total run-queue wait in ms, if that is known. */
   readonly starved?: number;
 }
 
 export interface Heard {
-  /** It has not answered for so long, or not answered truly, that it may not be there. */
+  /** Whether it has given no valid response for so long that it may be gone. */
   readonly isSilent: boolean;
-  /** For how long it has been silent, if it is; ms. */
+  /** How long it has been unresponsive, in ms. */
   readonly silentFor?: number;
-  /** Nobody listened where it should when it was last asked. */
+  /** Set if its last poll was refused, which means that nothing was listening. */
   readonly isRefused?: true;
-  /** Its last answer in this life. */
+  /** Its last response in this run. */
   readonly answer?: ParticipantAnswer;
 }
 
-/** An answer that takes longer is taken into account the next time; ms. */
+/** How long a poll waits for responses, in ms. A later response counts for the next poll. */
 const PATIENCE_MS = 200;
-/** So much of the time between two questions counts at most; ms. Who is silent was asked several times. */
+/**
+ * The most that the time between two polls counts for, in ms. An unresponsive instance has therefore missed several
+ * polls.
+ */
 const COUNTED_MS = 1_000;
-/** Without an answer for so long an instance is silent; ms. */
+/** An instance is unresponsive after this many ms without a response. */
 const SILENT_AFTER_MS = 3_000;
-/** So much time without a processor is not held against an instance; ms. One that never gets any helps nobody. */
+/** The most CPU starvation that is excused, in ms. An instance that never gets CPU is of no use. */
 const EXCUSED_MS = 12_000;
-/** Whoever is behind has been told newer tables many times in so long; ms. */
+/** An instance that stays at an old epoch for this many ms has been sent newer tables many times. */
 const STUCK_AFTER_MS = 20_000;
 
 interface Ear {
   readonly life: string;
   answer: ParticipantAnswer | undefined;
-  /** When it last answered, or was first asked; ms of this watch's listening. */
+  /** When it last responded or was first polled. Times here are in ms of this watch's active polling. */
   heardAt: number;
-  /** What was known of `Listened.starved` when it was asked last; ms. */
+  /** Its `starved` value at the last poll, in ms. */
   starved: number;
-  /** For how long it had no processor since it was last heard; ms of this watch's listening. */
+  /** How long it has been starved of CPU since its last response. */
   excused: number;
-  /** An epoch behind the newest that it says it knows, and since when; ms of the same. */
+  /** The outdated epoch that it reports, and since when. */
   behind: { readonly epoch: number; readonly since: number } | undefined;
   isRefused: boolean;
-  /** Since when it has been called silent; ms of the same. */
+  /** Since when it has counted as unresponsive. */
   silentSince: number | undefined;
   asking: Promise<void> | undefined;
 }
@@ -66,7 +72,7 @@ export class SessionWatch {
   readonly #ears = new Map<string, Ear>();
   readonly #now: () => number;
   #askedAt: number;
-  /** For how long this watch has listened; ms. */
+  /** The total time of active polling, in ms. */
   #listened = 0;
 
   constructor(now: () => number = () => performance.now()) {
@@ -74,7 +80,7 @@ export class SessionWatch {
     this.#askedAt = now();
   }
 
-  /** Asks all of them; gives what is known of each, by id. */
+  /** Polls all instances and returns the result for each, by id. */
   async listen(instances: readonly Listened[]): Promise<ReadonlyMap<string, Heard>> {
     this.#forgetOthers(instances);
     const passed = this.#listenOn();
@@ -107,7 +113,7 @@ export class SessionWatch {
     };
   }
 
-  /** Gives what has passed since the last time, as far as it counts; ms. */
+  /** Advances the polling clock, and returns the ms that were counted. */
   #listenOn(): number {
     const now = this.#now();
     const passed = Math.min(now - this.#askedAt, COUNTED_MS);
@@ -135,7 +141,7 @@ export class SessionWatch {
       ear.excused = 0;
       ear.isRefused = false;
     } catch (error) {
-      // No answer is what `heardAt` tells.
+      // The failure itself needs no record, because `heardAt` does not advance.
       ear.isRefused = isRefusal(error);
     } finally {
       ear.asking = undefined;
@@ -167,7 +173,10 @@ function newEar(life: string, { now, starved }: { readonly now: number; readonly
   };
 }
 
-/** Whoever says to know a newer table can show it: the table here may have been lost. @throws OperationError if not */
+/**
+ * An instance may really have a newer table if ours was lost, but then it must be able to show it.
+ * @throws OperationError if it cannot
+ */
 async function assertKnown(
   { epoch, instance }: ParticipantAnswer,
   url: string,

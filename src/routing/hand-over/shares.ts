@@ -1,24 +1,25 @@
 /**
- * How many slots each instance should own, and which slots go from whom to whom for that: as `steady` has it, each
- * has its exact share in the end, rounded up or down, and no slot moves that need not. All by places in a draft.
+ * Computes each instance's share of the slots, and the moves that reach it. As with the `steady` table, each ends up
+ * with its exact share rounded up or down, and no slot moves unnecessarily. Members are identified by their index in a
+ * draft.
  */
 import { SLOTS } from '../../protocol/slot.ts';
 import { dealOut, shortestStretches, stretchesOf } from '../tables/stretches.ts';
 import type { Draft } from './following-table.ts';
 
-/** By place, how many slots it should own; 0 for whoever is not among those able. */
+/** Returns the number of slots that each member should own. It is 0 for members that are not in `able`. */
 export function evenShares({ owners, members }: Draft, able: readonly number[]): Uint32Array {
   const counts = countsOf(owners, members.length);
   const shares = new Uint32Array(members.length);
   const spare = SLOTS % able.length;
-  // Whoever has most keeps one more, so that nothing moves for the rounding.
+  // The members that own the most keep the remainder, so that rounding moves nothing.
   able
     .toSorted((a, b) => (counts[b] ?? 0) - (counts[a] ?? 0))
     .forEach((place, rank) => (shares[place] = Math.floor(SLOTS / able.length) + (rank < spare ? 1 : 0)));
   return shares;
 }
 
-/** Deals slots that nobody owns out to those who own least. */
+/** Assigns unowned slots to the members that own the fewest. */
 export function fill(owners: Uint16Array, able: readonly number[], empty: readonly number[]): void {
   if (able.length === 0) return;
   const places = Math.max(...able) + 1;
@@ -36,7 +37,7 @@ export function fill(owners: Uint16Array, able: readonly number[], empty: readon
 }
 
 export interface Choice {
-  /** Places of those that can be asked to give. */
+  /** The indexes of the members that can be asked to hand slots off. */
   readonly givers: readonly number[];
   readonly postponed: ReadonlySet<number>;
 }
@@ -44,11 +45,11 @@ export interface Choice {
 export interface Move {
   readonly from: number;
   readonly to: number;
-  /** At least one; ascending. */
+  /** At least one slot, in ascending order. */
   readonly slots: readonly number[];
 }
 
-/** The next move: from whoever has most too much to whoever lacks most. */
+/** Returns the next move, from the member with the largest surplus to the one with the largest deficit. */
 export function chooseMove(draft: Draft, shares: Uint32Array, choice: Choice): Move | undefined {
   const counts = countsOf(draft.owners, draft.members.length);
   const surplus = (place: number): number => (counts[place] ?? 0) - (shares[place] ?? 0);
@@ -64,7 +65,7 @@ export function chooseMove(draft: Draft, shares: Uint32Array, choice: Choice): M
   return undefined;
 }
 
-/** Those first of which the taker has no copy: their second owner stays. */
+/** Prefers slots whose replica is not on the target, because those keep their backup owner. */
 function slotsToMove(
   { owners, seconds }: Draft,
   { from, to, postponed }: { from: number; to: number; postponed: ReadonlySet<number> },
@@ -80,10 +81,10 @@ function slotsToMove(
   return chosen.toSorted((a, b) => a - b);
 }
 
-/** By place, how many slots it owns. */
+/** Returns the number of slots that each member owns. */
 export function countsOf(owners: Uint16Array, places: number): Uint32Array {
   const counts = new Uint32Array(places);
-  // What is written behind the end, as for nobody, is not kept.
+  // Owners from `places` on, such as `NOBODY`, are not counted.
   for (let slot = 0; slot < owners.length; slot += 1) {
     const owner = owners[slot] ?? 0;
     if (owner < places) counts[owner] = (counts[owner] ?? 0) + 1;

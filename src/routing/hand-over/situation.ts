@@ -1,58 +1,59 @@
-/** What is known of a service's table and instances when its next change is looked for. */
+/** The input of the handoff planner: a service's table and the state of its instances. */
 import type { Member } from '../../protocol/told-table.ts';
 import type { CopiedTable } from './copied-table.ts';
 import type { StepSizes } from './slots-at-a-time.ts';
 import { draftOf, type Draft } from './following-table.ts';
 
-/** Where an instance runs; without a word where that makes no difference. */
+/** Where an instance runs. The fields are absent if they make no difference. */
 export interface Whereabouts {
-  /** The machine: no slot has both its members there if that can be helped. */
+  /** A slot's owner and backup owner are placed on different nodes if possible. */
   readonly node?: string;
-  /** What fails together with it: likewise. */
+  /** They are also placed in different zones if possible. */
   readonly zone?: string;
 }
 
-/** An instance that has not ended, as far as anybody knows. */
+/** An instance that is not known to have exited. */
 export interface Participant extends Whereabouts {
   readonly member: Member;
   /**
-   * - `member`: may own slots
-   * - `leaving`: serves what it has until that is handed over
-   * - `silent`: does not answer, and may be alive or not
+   * Its role in planning:
+   * - `member`: it may own slots
+   * - `leaving`: it is draining, and serves its slots until they are handed off
+   * - `silent`: it is unresponsive, and may or may not be alive
    */
   readonly state: 'member' | 'leaving' | 'silent';
-  /** Of the table that it knows; 0 for none. */
+  /** The epoch of its table, or 0 if it has none. */
   readonly epoch: number;
-  /** Slots that the table gives it and that it has not everything of. */
+  /** The slots that are assigned to it but whose sessions it does not have in full. */
   readonly lacking: ReadonlySet<number>;
-  /** In the slots that it owns; undefined until it has said how many. */
+  /** The number of sessions in the slots that it owns, once it has reported that. */
   readonly sessions?: number;
 }
 
 export interface Situation {
   readonly service: string;
   readonly inForce: CopiedTable | undefined;
-  /** By incarnation. What the table names and is not here has ended. */
+  /** The instances by run id. A member of the table that is missing here has exited. */
   readonly participants: ReadonlyMap<string, Participant>;
-  /** Somebody is handing slots over just now. */
+  /** Whether a handoff is in progress. */
   readonly isBusy: boolean;
-  /** Some slot is frozen for an epoch that has not come. */
+  /** Whether some slot is frozen for an epoch that was never published. */
   readonly isFrozen: boolean;
-  /** Slots that were too busy to be handed over just now. */
+  /** Slots that were recently too busy to move. */
   readonly postponed: ReadonlySet<number>;
-  /** How many slots are to be on their way together. */
+  /** The limits of the batch size. */
   readonly stepSizes: StepSizes;
-  /** The greatest epoch that anybody knows. */
+  /** The highest epoch that any instance knows. */
   readonly after: number;
 }
 
-/** The situation by places in a draft that changes nothing yet. */
+/** The planner's input, indexed like a draft of the active table. */
 export interface View {
   readonly situation: Situation;
   readonly draft: Draft;
-  /** By place; undefined has ended. */
+  /** The instances by member index. Undefined means that the member has exited. */
   readonly participants: readonly (Participant | undefined)[];
-  /** Places of those that may own slots, in the order of their ids. */
+  /** The indexes of the members that may own slots, in id order. */
   readonly able: readonly number[];
 }
 

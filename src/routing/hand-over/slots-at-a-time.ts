@@ -1,33 +1,33 @@
 /**
- * How many slots are on their way at a time while an instance hands many over. Their users wait, and each time has a
- * table of its own: so it is few slots where there are many users, and many where there are few.
+ * Chooses the batch size of a handoff. The users of a batch are blocked while it moves, and each batch costs a table.
+ * So batches are small when there are many sessions, and large when there are few.
  */
 import { SLOTS } from '../../protocol/slot.ts';
 
 export interface StepSizes {
-  /** Slots at a time, however many users there are. */
+  /** The smallest batch, however many sessions there are. */
   readonly atLeast: number;
-  /** However few there are: whoever has no session yet waits, too. */
+  /** The largest batch. It is limited because users without a session are blocked too. */
   readonly atMost: number;
 }
 
 /**
- * On a machine some of the least slots are on their way for half of the time: less than one user in a hundred waits at any
- * moment. On a cluster a table takes its time to be stored and told, however little it moves. Each user waits for one table
- * in any case, and an instance that leaves has left sooner with few of them.
+ * On a machine, the smallest batches are in flight for half of the time, so fewer than 1% of users are blocked at any
+ * moment. On a cluster, storing and sending a table takes a while however little it moves. Each user waits for one
+ * table anyway, and a drain finishes sooner with fewer tables.
  */
 export const STEP_SIZES = {
   machine: { atLeast: 1_024, atMost: Math.ceil(SLOTS / 8) },
   cluster: { atLeast: Math.ceil(SLOTS / 8), atMost: SLOTS },
 } as const satisfies Record<string, StepSizes>;
 
-/** So many sessions may always be on their way together. */
+/** A batch may always contain this many sessions. */
 const SESSIONS = 32;
 
 export interface Giver {
-  /** Its slots, at least 1. */
+  /** The number of slots that it owns, at least 1. */
   readonly owned: number;
-  /** Those in its slots; undefined when it has not said how many. */
+  /** The number of sessions in them, or undefined if it has not reported that. */
   readonly sessions: number | undefined;
 }
 

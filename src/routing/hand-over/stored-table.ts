@@ -1,20 +1,20 @@
-/** Owner tables as they are stored, with and without second owners. */
+/** The storage encoding of owner tables, with and without backup owners. */
 import { decodeToldTable, encodeToldTable, type EncodedToldTable } from '../../protocol/table-form.ts';
 import { decodeTable, encodeTable, type EncodedTable, type OwnerTable } from '../owner-table.ts';
 import { decodeCompact } from './compact-table.ts';
 import { copiedTable, isCopied, toldTable, type CopiedTable } from './copied-table.ts';
 
-/** A table in JSON; what only a router needs is there as in any other table. */
+/** A table with backup owners as JSON. The fields that a router needs are the same as in any other table. */
 export interface EncodedCopiedTable extends EncodedTable {
   readonly copies: Omit<EncodedToldTable, 'service' | 'epoch'>;
 }
 
-/** A table as it is stored, with or without copies. */
+/** Encodes a table of either kind for storage. */
 export function encodeStored(table: OwnerTable): EncodedTable | EncodedCopiedTable {
   return isCopied(table) ? withCopies(table, encodeToldTable(toldTable(table))) : encodeTable(table);
 }
 
-/** As `encodeStored`, for whoever has the other form already. */
+/** Like `encodeStored`, for a caller that already has the wire encoding. */
 export function withCopies(
   table: CopiedTable,
   { instances, gone, slots }: EncodedToldTable,
@@ -22,7 +22,7 @@ export function withCopies(
   return { ...encodeTable(table), copies: { instances, gone, slots } };
 }
 
-/** @throws OperationError when `value` is not a table in one of these forms */
+/** @throws OperationError when `value` is not a table in any storage encoding */
 export function decodeStored(value: unknown): OwnerTable | CopiedTable {
   const { copies, ...plain } = (value ?? {}) as Partial<EncodedCopiedTable>;
   if (copies !== undefined && 'planes' in copies) return decodeCompact(value);

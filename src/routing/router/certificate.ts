@@ -1,32 +1,32 @@
 /**
- * The certificate that routers show to users of HTTPS, from the PEM texts of a secret. It is judged here before HAProxy
- * is given it: one that does not fit its key, or is not one, never takes the place of one that works.
+ * Reads the routers' TLS certificate from the PEM texts of a secret. It is validated before HAProxy gets it, so that an
+ * invalid certificate or a wrong key never replaces a working one.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
 import { UserError } from '../../base/errors.ts';
 
-/** Keys of a Secret of type kubernetes.io/tls, and files of a secret on a machine. */
+/** The keys of a kubernetes.io/tls Secret, which are also the file names on a machine. */
 export const CERTIFICATE_KEY = 'tls.crt';
 export const PRIVATE_KEY = 'tls.key';
 
 export interface Certificate {
-  /** As HAProxy reads it, with the private key: a secret. */
+  /** The chain and the private key in the form that HAProxy reads. It is a secret. */
   readonly pem: string;
-  /** When it ends; ms since the epoch. */
+  /** The expiry time, in ms since the epoch. */
   readonly expires: number;
 }
 
-/** Commands with their payload must fit HAProxy's buffer of 16 KiB. */
+/** A command and its payload must fit into HAProxy's 16 KiB buffer. */
 const LONGEST = 15_000;
 const DAY = 86_400_000;
-/** Certificates of 90 days are renewed 30 days before their end. */
+/** A 90-day certificate is normally renewed 30 days before it expires. */
 const SOON = 14 * DAY;
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g;
 
 /**
- * @param chain the certificate, then those that lead to its root
- * @param source names the secret, for errors
- * @throws UserError when they are not a certificate and its private key; it has nothing of the key
+ * @param chain the leaf certificate, followed by the intermediates
+ * @param source names the secret in error messages
+ * @throws UserError when they are not a certificate and its private key; the message contains nothing of the key
  */
 export function readCertificate(chain: string, key: string, source: string): Certificate {
   const blocks = blocksOf(chain).filter((block) => block.includes('CERTIFICATE'));
@@ -50,7 +50,10 @@ export function readCertificate(chain: string, key: string, source: string): Cer
   return { pem, expires: Date.parse(certificate.validTo) };
 }
 
-/** That it has ended, or soon will; undefined while there is time. @param now ms since the epoch */
+/**
+ * Returns a warning if the certificate has expired or expires soon.
+ * @param now in ms since the epoch
+ */
 export function expiryWarning({ expires }: Certificate, now: number): string | undefined {
   const left = expires - now;
   if (left >= SOON) return undefined;
@@ -63,12 +66,12 @@ function fits(certificate: X509Certificate, key: KeyObject): boolean {
   return judged(() => certificate.checkPrivateKey(key)) ?? false;
 }
 
-/** Without what stands between them, and without empty lines, which would end a command of HAProxy. */
+/** Extracts the PEM blocks and removes empty lines, which would end an HAProxy command. */
 function blocksOf(text: string): string[] {
   return [...text.matchAll(BLOCK)].map(([block]) => block.replaceAll(/\s*\n\s*/g, '\n'));
 }
 
-/** What OpenSSL says of damaged input may show parts of it, and is told to nobody. */
+/** OpenSSL's error is dropped, because it may quote part of the input. */
 function judged<T>(read: () => T): T | undefined {
   try {
     return read();

@@ -1,17 +1,17 @@
-/** Lets HAProxy itself judge a configuration file before it is put in force. */
+/** Validates a configuration file with HAProxy itself before it is used. */
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
 import { ALONE } from './config/haproxy-config.ts';
 
-/** A check parses the file and its maps: it takes a fraction of a second. */
+/** A check only parses the file and its maps, which takes a fraction of a second. */
 const CHECK_TIMEOUT_MS = 10_000;
 
 /**
- * Checks the file in its own folder, where its maps are. `binary` is HAProxy's path or name, `self` the
- * router's name in its fleet.
- * @throws UserError when HAProxy is not installed, or is without Lua
- * @throws OperationError with HAProxy's words when the file is not valid
+ * Checks the file from its own folder, where its maps are. `binary` is HAProxy's path or name, and `self` is the
+ * router's peer name.
+ * @throws UserError when HAProxy is not installed or lacks Lua
+ * @throws OperationError with HAProxy's message when the file is invalid
  */
 export async function checkConfig(
   file: string,
@@ -45,7 +45,7 @@ export async function checkConfig(
   });
 }
 
-/** HAProxy's alerts and warnings without process ids and notices. */
+/** Returns HAProxy's alerts and warnings, without process ids and notices. */
 function complaints(output: string): string {
   return [...output.matchAll(/^\[(?:ALERT|WARNING)\]\s*\(\d+\) : (.*)$/gm)]
     .map((match) => match[1])

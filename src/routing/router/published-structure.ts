@@ -1,6 +1,6 @@
 /**
- * What the controller publishes for the routers of a cluster: routes and services, as JSON under
- * `structure` in a ConfigMap. Which servers there are is not part of it; routers see that for themselves.
+ * The structure that the controller publishes for the routers on Kubernetes: routes and services, as JSON in a
+ * ConfigMap. It has no servers, because routers watch the endpoints themselves.
  */
 import { z } from 'zod';
 import { OperationError } from '../../base/errors.ts';
@@ -8,11 +8,11 @@ import { type CopiedTable } from '../hand-over/copied-table.ts';
 import { decodeStored } from '../hand-over/stored-table.ts';
 import { decodeTable, type OwnerTable } from '../owner-table.ts';
 
-/** Key of the ConfigMap's entry that holds the structure. */
+/** The ConfigMap key that holds the structure. */
 export const STRUCTURE_KEY = 'structure';
-/** Key of the entry that holds an `EncodedTable`, in the ConfigMap of a stateful service's owners. */
+/** The key that holds an `EncodedTable` in a stateful service's owner table ConfigMap. */
 export const TABLE_KEY = 'table';
-/** Key of the entry beside it with what became of the table of late, as JSON. */
+/** The key in the same ConfigMap that holds the table's recent history, as JSON. */
 export const HISTORY_KEY = 'history';
 
 const name = z.string().min(1);
@@ -24,26 +24,26 @@ const userKey = z.discriminatedUnion('kind', [
 ]);
 
 const publishedStructure = z.object({
-  /** Another one means: another structure. Without control characters. */
+  /** Changes whenever the structure does. It has no control characters. */
   generation: z.string().min(1).max(200),
-  /** HTTPS: the Secret with the certificate, and, where users of HTTP are sent to it, the port they know it by. */
+  /** The Secret with the TLS certificate and, if HTTP is redirected, the HTTPS port as users see it. */
   tls: z
     .object({ secret: name, redirect: z.object({ port: z.int().min(1), except: z.array(name) }).optional() })
     .optional(),
-  /** Who is believed who the user is; absent: everybody. */
+  /** The proxies whose forwarding headers are trusted. By default all are trusted. */
   trustedProxies: z.array(name).readonly().optional(),
-  /** Load balancers or other proxies come by, which keep connections for long; absent is no. */
+  /** Whether there are proxies in front, which keep idle connections for a long time. The default is false. */
   isProxied: z.boolean().optional(),
   /** Longest path first. */
   routes: z.array(z.object({ path: z.string().startsWith('/'), service: z.string().min(1) })),
   backends: z.array(
     z.object({
       service: z.string().min(1),
-      /** Path whose 2xx answer means that an instance can take requests. */
+      /** The path whose 2xx response means that an instance is ready. */
       readyPath: z.string().startsWith('/'),
-      /** How long its answer may take, in ms; absent is as long as usual. */
+      /** The health check timeout in ms, if it differs from the default. */
       checkMs: z.int().min(1).optional(),
-      /** What names a user, how long an unused session lives in ms, and whether users are pinned; absent is yes. */
+      /** The user key, the idle timeout of a session in ms, and whether sessions are sticky (true by default). */
       stateful: z.object({ key: userKey, idleMs: z.int().min(1), pins: z.boolean().optional() }).optional(),
     }),
   ),
@@ -52,7 +52,7 @@ const publishedStructure = z.object({
 export type PublishedStructure = z.infer<typeof publishedStructure>;
 export type PublishedBackend = PublishedStructure['backends'][number];
 
-/** @throws OperationError when the text is not a structure */
+/** @throws OperationError when the text is not a valid structure */
 export function decodeStructure(text: string): PublishedStructure {
   const parsed = publishedStructure.safeParse(json(text));
   if (parsed.success) return parsed.data;
@@ -60,13 +60,19 @@ export function decodeStructure(text: string): PublishedStructure {
   throw new OperationError(`The published structure is damaged: ${about}`, { cause: parsed.error });
 }
 
-/** A table from the entry's text, without the copies that only instances know of. @throws OperationError when it is not one */
+/**
+ * Decodes a table without its backup owners, which only instances need.
+ * @throws OperationError when the text is not a valid table
+ */
 export function decodeTableText(text: string): OwnerTable {
   const { copies: _, ...table } = (json(text) ?? {}) as { copies?: unknown };
   return decodeTable(table);
 }
 
-/** As `decodeTableText`, with the copies of a service that hands sessions over. @throws OperationError */
+/**
+ * Like `decodeTableText`, but includes the backup owners of a service with handoff.
+ * @throws OperationError
+ */
 export function decodeStoredText(text: string): OwnerTable | CopiedTable {
   return decodeStored(json(text));
 }

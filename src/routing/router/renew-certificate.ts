@@ -1,12 +1,13 @@
-/** Puts another certificate in force in a running HAProxy, in its file as in its memory. */
+/** Replaces the certificate of a running HAProxy, on disk and in memory. */
 import type { HaproxyRouter } from './runtime/haproxy-router.ts';
 import type { RouterFiles } from './router-files.ts';
 import { CommandRefused } from './runtime/runtime-socket.ts';
 
 /**
- * The file goes first, so that a HAProxy started from it is right at any moment.
- * @param pem with the private key
- * @throws CommandRefused when HAProxy does not take it: the one before stays in force, and is in the file again
+ * The file is written first, so that an HAProxy started from it is correct at any moment.
+ * @param pem the chain and the private key
+ * @throws CommandRefused when HAProxy rejects it; the previous certificate then stays active and is restored to the
+ * file
  */
 export async function renewCertificate(
   { files, haproxy }: { readonly files: RouterFiles; readonly haproxy: HaproxyRouter },

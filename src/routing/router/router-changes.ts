@@ -1,6 +1,6 @@
 /**
- * Changes one HAProxy, on a machine or in a pod. It writes the files first and changes the running process after that.
- * So a HAProxy that is started from the files is right at any moment.
+ * Applies changes to one HAProxy, on a machine or in a pod. It writes the files first and updates the running process
+ * afterwards, so an HAProxy started from the files is correct at any moment.
  */
 import { sleepOrThrow } from '../../base/sleep.ts';
 import { OperationError } from '../../base/errors.ts';
@@ -13,23 +13,23 @@ import type { RouterFiles } from './router-files.ts';
 import type { HaproxyRouter, NewServer } from './runtime/haproxy-router.ts';
 import { RouterUnreachable } from './runtime/runtime-socket.ts';
 
-/** How long requests in flight may go on at a server that is removed; ms. */
+/** How long requests in flight may continue on a server that is being removed, in ms. */
 const REMOVE_GRACE = 1_000;
-/** How long a reload may take to be in force; ms. */
+/** The timeout for a reload to take effect, in ms. */
 const RELOAD_TIMEOUT = 15_000;
 /**
- * After this time a signal to reload counts as lost; ms. A reload takes 0.1 s, and seconds on a very busy machine.
- * The time is long because a second signal makes a worker in between, which loses the pins.
+ * After this many ms a reload signal is assumed lost. A reload takes 0.1 s, or seconds on a very busy machine. The time
+ * is long because a second signal creates an intermediate worker, which loses the sticky sessions.
  */
 const SIGNAL_LOST_AFTER = 3_000;
 /**
- * How long a reload waits until HAProxy can keep the pins; ms. HAProxy needs 5 s after its start when it finds no peer.
- * It needs twice as long after the reload of a worker that had not learned the pins.
+ * How long a reload waits until HAProxy can preserve its stick tables, in ms. HAProxy needs 5 s after a start without
+ * peers, and twice that after reloading a worker that had not synced.
  */
 const PINS_TIMEOUT = 12_000;
 const POLL = 20;
 
-/** One change that needs no reload. The caller writes the configuration with a new server before `add`. */
+/** A change that needs no reload. Before `add`, the caller must write the configuration with the new server. */
 export type RouterChange =
   | { readonly kind: 'add'; readonly service: string; readonly server: NewServer }
   | { readonly kind: 'drain' | 'undrain' | 'remove'; readonly service: string; readonly name: string }
@@ -39,16 +39,16 @@ export type RouterChange =
 export interface RouterStructure {
   readonly spec: RouterSpec;
   readonly tableOf: (service: string) => OwnerTable | undefined;
-  /** Ids of servers whose pins do not count; only for routers that share their pins. */
+  /** Returns the ids of the servers whose stick-table entries are ignored. Only routers with peers provide it. */
   readonly freedOf?: (backend: BackendSpec) => Iterable<number>;
-  /** PEM with the private key; undefined without HTTPS. */
+  /** The PEM chain and private key, or undefined without HTTPS. */
   readonly certificate: string | undefined;
 }
 
 export interface RouterChangesParts {
   readonly files: RouterFiles;
   readonly haproxy: HaproxyRouter;
-  /** The path of HAProxy. */
+  /** Returns the path of the HAProxy binary. */
   readonly program: () => string;
   readonly isRunning: () => boolean;
   /** Sends SIGUSR2 to HAProxy's master process. */
@@ -63,12 +63,15 @@ export class RouterChanges {
     this.#parts = parts;
   }
 
-  /** The certificate that HAProxy got last; undefined when that is not known. */
+  /** The certificate that HAProxy was last given, or undefined if that is unknown. */
   get certificate(): string | undefined {
     return this.#certificate;
   }
 
-  /** Writes the files for a start or a reload. @throws when HAProxy does not accept the configuration */
+  /**
+   * Writes the files for a start or a reload.
+   * @throws when HAProxy rejects the configuration
+   */
   async writeStructure({ spec, tableOf, freedOf, certificate }: RouterStructure): Promise<void> {
     const { files, program } = this.#parts;
     await files.writeScripts();
@@ -84,7 +87,7 @@ export class RouterChanges {
     await files.writeConfig(haproxyConfig(spec), (file) => checkConfig(file, binary, undefined, self));
   }
 
-  /** Writes the configuration of the structure that HAProxy has, with other servers. */
+  /** Rewrites the configuration with new servers but the same structure. */
   async writeServers(spec: RouterSpec): Promise<void> {
     await this.#parts.files.writeConfig(haproxyConfig(spec));
   }
@@ -115,8 +118,8 @@ export class RouterChanges {
   }
 
   /**
-   * Whether a reload keeps the pins now, or has waited long enough for that.
-   * @param dueSince by `performance.now()`
+   * Returns whether a reload would preserve the stick tables now, or has waited long enough.
+   * @param dueSince a `performance.now()` time
    */
   async mayReload(dueSince: number, signal?: AbortSignal): Promise<boolean> {
     if (performance.now() - dueSince >= PINS_TIMEOUT) return true;
@@ -124,8 +127,9 @@ export class RouterChanges {
   }
 
   /**
-   * Puts another structure in force and keeps all connections. The signal is repeated, because a master process that is
-   * busy with its last start loses it. @throws OperationError when the structure is not in force in time
+   * Reloads HAProxy with a new structure and keeps all connections. The signal is repeated, because a master that is
+   * still starting loses it.
+   * @throws OperationError when the structure is not active in time
    */
   async reload(structure: RouterStructure, signal?: AbortSignal): Promise<void> {
     const { haproxy, signalReload } = this.#parts;
@@ -147,7 +151,7 @@ export class RouterChanges {
   }
 }
 
-/** False while HAProxy does not answer. */
+/** Returns false while HAProxy does not respond. */
 async function answers(question: () => Promise<boolean>): Promise<boolean> {
   try {
     return await question();

@@ -1,4 +1,4 @@
-/** The files that HAProxy starts from: its configuration, its scripts, and the map of each stateful service. */
+/** The files that HAProxy starts from: its configuration, its scripts, and the maps of each stateful service. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode } from '../../base/errors.ts';
@@ -10,9 +10,9 @@ import { PINS_SCRIPT, PINS_SCRIPT_FILE } from './config/wait-for-pins.ts';
 
 export class RouterFiles {
   readonly #folder: string;
-  /** Writes happen one after the other. */
+  /** Serializes writes. */
   #writing: Promise<void> = Promise.resolve();
-  /** The configuration that was asked for last. */
+  /** The most recently requested configuration. */
   #config: { readonly text: string; readonly written: Promise<void> } | undefined;
 
   constructor(folder: string) {
@@ -24,8 +24,8 @@ export class RouterFiles {
   }
 
   /**
-   * Without a judge, the same text is not written twice in a row.
-   * @param judge gets the new file before it replaces the old one, and throws to prevent that
+   * Without `judge`, writing the same text twice in a row is skipped.
+   * @param judge validates the new file before it replaces the old one, and throws to reject it
    */
   async writeConfig(text: string, judge?: (file: string) => Promise<void>): Promise<void> {
     if (judge !== undefined || this.#config?.text !== text)
@@ -36,13 +36,13 @@ export class RouterFiles {
     });
   }
 
-  /** The scripts that configurations load. */
+  /** Writes the Lua scripts that the configuration loads. */
   async writeScripts(): Promise<void> {
     await this.#write(join(this.#folder, PINS_SCRIPT_FILE), PINS_SCRIPT);
     await this.#write(join(this.#folder, INSTANCE_SCRIPT_FILE), INSTANCE_SCRIPT);
   }
 
-  /** With the private key; undefined without a file. */
+  /** Returns the certificate file including the private key, or undefined if it does not exist. */
   async certificate(): Promise<string | undefined> {
     return readFile(join(this.#folder, CERTIFICATE_FILE), 'utf8').catch((error: unknown) => {
       if (errorCode(error) === 'ENOENT') return undefined;
@@ -50,19 +50,19 @@ export class RouterFiles {
     });
   }
 
-  /** @param pem with the private key */
+  /** @param pem the chain and the private key */
   async writeCertificate(pem: string): Promise<void> {
     await this.#write(join(this.#folder, CERTIFICATE_FILE), pem);
   }
 
-  /** Without a table nobody owns anything. */
+  /** Without a table, no slot has an owner. */
   async writeMap(service: string, table: OwnerTable | undefined): Promise<void> {
     const text = table === undefined ? `${EPOCH_ENTRY} 0\n` : ownerMap(table);
     await this.#write(join(this.#folder, mapFile(service)), text);
     await this.#write(join(this.#folder, changesFile(service)), '');
   }
 
-  /** Ids of servers whose pins no longer count. */
+  /** Writes the ids of the servers whose stick-table entries are ignored. */
   async writeFreed(service: string, ids: Iterable<number>): Promise<void> {
     await this.#write(join(this.#folder, freedFile(service)), freedList(ids));
   }

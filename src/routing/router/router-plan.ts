@@ -1,35 +1,38 @@
 /**
- * Compares the servers that a backend should have with those that HAProxy has, and says what to change. Pure.
- * A platform says which servers are wanted: a machine by its process records, a cluster by its endpoints.
+ * Compares a backend's desired servers with those in HAProxy, and plans the changes. A machine derives the desired
+ * servers from its process records, and Kubernetes from its endpoints. Pure.
  */
 import type { ServerSpec } from './config/router-spec.ts';
 
 export interface WantedServer extends Pick<ServerSpec, 'name' | 'host' | 'port'> {
-  /** `unchanged`: HAProxy keeps the server as it is, and does not add it. */
+  /** `unchanged` leaves an existing server as it is, and does not add a missing one. */
   readonly state: ServerSpec['state'] | 'unchanged';
 }
 
 export interface PresentServer extends Pick<ServerSpec, 'name' | 'host' | 'port'> {
-  /** It gets no new requests. So does a server that was only half added. */
+  /** Whether it gets no new requests. This is also true of a server that was only partly added. */
   readonly draining: boolean;
 }
 
 export interface ComparedBackend<Wanted, Present> {
   readonly wanted: readonly Wanted[];
   readonly present: readonly Present[];
-  /** The servers of a stateful service are never drained: the owner table and the pins decide who comes to them. */
+  /**
+   * A stateful service's servers are never put into drain, because the owner table and the sticky sessions decide who
+   * reaches them.
+   */
   readonly isStateful: boolean;
-  /** Whether two servers of the same name are the same process. */
+  /** Returns whether two servers with the same name are the same process. */
   readonly isSame: (wanted: Wanted, present: Present) => boolean;
 }
 
 export interface ServerPlan<Wanted, Present> {
-  /** `add` also gives a server that is present its new address. */
+  /** `add` also updates the address of an existing server. */
   readonly changes: readonly { readonly kind: 'add' | 'drain' | 'undrain'; readonly server: Wanted }[];
   readonly removals: readonly Present[];
 }
 
-/** When another process has the name of a server, the server is removed. A later plan adds the new one. */
+/** If a different process now has a server's name, the server is removed. A later plan adds the new one. */
 export function planServers<Wanted extends WantedServer, Present extends PresentServer>({
   wanted,
   present,

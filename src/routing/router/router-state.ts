@@ -1,35 +1,35 @@
-/** What a router of a cluster tells of itself over its state API, and who asks parses it with. */
+/** The schemas of the state API of a router on Kubernetes, shared by the router and its clients. */
 import { z } from 'zod';
 
 export const routedServer = z.object({
-  /** Instance id. */
+  /** The instance id. */
   name: z.string(),
-  /** The router's checks find it usable. */
+  /** Whether it passes the router's health checks. */
   up: z.boolean(),
-  /** It ends: a stateless service's server gets no new requests, a stateful one keeps its users. */
+  /** Whether it is terminating. A stateless server then gets no new requests, and a stateful one keeps its users. */
   draining: z.boolean(),
-  /** Requests in flight. */
+  /** The number of requests in flight. */
   requests: z.int(),
-  /** Requests since this router began. */
+  /** The number of requests since this router started. */
   served: z.int().optional(),
-  /** Users pinned to it; told of servers of stateful services that end. */
+  /** The number of sticky sessions. It is only reported for terminating servers of stateful services. */
   pins: z.int().optional(),
 });
 
 export const routerState = z.object({
   ready: z.boolean(),
-  /** Generation of the structure in force. */
+  /** The generation of the active structure. */
   generation: z.string(),
-  /** The other routers that it shares pins with. */
+  /** The names of its peers. */
   peers: z.array(z.string()),
-  /** How many users are pinned, of all services: what a router that starts has to learn. */
+  /** The number of sticky sessions of all services, which a new router has to sync. */
   pins: z.int(),
-  /** It is not being taught pins itself; so does one that does not tell. */
+  /** Whether its own stick tables are synced. A router that omits this counts as synced. */
   pinsKnown: z.boolean().optional(),
   services: z.record(
     z.string(),
     z.object({
-      /** Epoch of the owner table in force; 0 is none yet. Stateful services only. */
+      /** The epoch of a stateful service's active owner table, or 0 if there is none yet. */
       epoch: z.int().optional(),
       servers: z.array(routedServer),
     }),
@@ -37,9 +37,9 @@ export const routerState = z.object({
 });
 
 export const instanceState = z.object({
-  /** No new user comes to it: the table in force does not name it. */
+  /** Whether it gets no new users, because the active table does not include it. */
   closed: z.boolean(),
-  /** Users pinned to it and requests in flight. */
+  /** The greater of its sticky sessions and its requests in flight. */
   users: z.int(),
 });
 

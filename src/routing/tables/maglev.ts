@@ -1,25 +1,25 @@
 /**
- * The `maglev` table: each member has an order of preference over all slots, and in turns takes the first
- * one that is free (Eisenbud and others, "Maglev: A Fast and Reliable Software Network Load Balancer", NSDI
- * 2016, section 3.4, pseudocode 1), with 65,537 entries as there.
+ * The `maglev` table. Each member has a preference order over all slots, and the members take turns claiming their
+ * first free one (Eisenbud and others, "Maglev: A Fast and Reliable Software Network Load Balancer", NSDI 2016, section
+ * 3.4, pseudocode 1). It has 65,537 entries, as in the paper.
  *
- * What the paper leaves open is as in Envoy (`maglev_lb.cc`), so that the same names and weights make
- * the same table: members take turns in the order of their names, offset and skip come from XXH64 of the
- * name with the seeds 0 and 1, and a member takes its turn as often as its weight is of the greatest one.
+ * Details that the paper leaves open follow Envoy (`maglev_lb.cc`), so the same names and weights give the same table.
+ * Members take turns in name order, offset and skip are the XXH64 of the name with seeds 0 and 1, and a member's turns
+ * are proportional to its weight relative to the largest.
  */
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { following, inOrder, type Member } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 
-/** Where a member's order of preference begins, how far it goes on each time, and its weight. */
+/** The start and step of a member's preference order, and its weight. */
 export interface Preference {
   readonly offset: number;
   readonly skip: number;
   readonly weight: number;
 }
 
-/** A `MakeTable`; it is the same after any history. */
+/** A `MakeTable` whose result does not depend on earlier tables. */
 export function maglevTable(
   previous: OwnerTable | undefined,
   service: string,
@@ -34,7 +34,7 @@ export function maglevTable(
   return following(previous, service, owners, slots);
 }
 
-/** @param size how many slots there are: a prime */
+/** @param size the number of slots, which must be prime */
 export function preferenceOf({ id, weight }: Member, size: number): Preference {
   const name = Buffer.from(id, 'utf8');
   return {
@@ -44,7 +44,7 @@ export function preferenceOf({ id, weight }: Member, size: number): Preference {
   };
 }
 
-/** Per slot the index of the preference that took it; nobody without preferences. */
+/** Returns the index of the preference that claimed each slot, or `NOBODY` if there are no preferences. */
 export function populate(preferences: readonly Preference[], size: number): Uint16Array {
   const slots = new Uint16Array(size).fill(NOBODY);
   const takers = preferences.map(({ offset, skip, weight }) => ({ place: offset, skip, weight, due: 0 }));

@@ -1,4 +1,4 @@
-/** The four owner tables by the names that they have in the file. */
+/** The four owner table algorithms, by their names in the file. */
 import { defined } from '../../base/defined.ts';
 import type { TableKind } from '../../app/model.ts';
 import type { OwnerTable } from '../owner-table.ts';
@@ -15,10 +15,13 @@ export const OWNER_TABLES = {
   rendezvous: rendezvousTable,
 } as const satisfies Readonly<Record<TableKind, MakeTable>>;
 
-/** How a table was made. */
+/** Returns the algorithm that built a table. */
 export const kindOf = ({ kind = 'steady' }: OwnerTable): TableKind => kind;
 
-/** As `MakeTable`, of a kind that the table in force need not have: a change of the kind alone has an epoch too. */
+/**
+ * Like `MakeTable`, for an algorithm that may differ from the active table's. Changing only the algorithm also creates
+ * a new epoch.
+ */
 export function makeTable(
   kind: TableKind,
   previous: OwnerTable | undefined,

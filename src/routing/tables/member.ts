@@ -1,24 +1,24 @@
 /**
- * What every owner table is made of: members with weights, in the order of their ids, and the rule by which
- * a table follows another one. A table is a function from the members (and, for `steady`, the table in
- * force) to 65,537 slots; the order in which members are given never matters.
+ * The common parts of all owner table algorithms: weighted members in id order, and the rule for epochs. An algorithm
+ * is a function from the members (and, for `steady`, the active table) to 65,537 slots. The order in which members are
+ * given never matters.
  */
 import { movedSlots, NOBODY, type OwnerTable } from '../owner-table.ts';
 
-/** The greatest weight of a member. */
+/** The largest weight of a member. */
 export const GREATEST_WEIGHT = 100;
 
 /** An instance that may own slots. */
 export interface Member {
-  /** Instance id. */
+  /** The instance id. */
   readonly id: string;
-  /** A whole number from 1 to 100: its share of the slots is its part of the sum of all weights. */
+  /** An integer from 1 to 100. A member's share of the slots is its weight divided by the sum of all weights. */
   readonly weight: number;
 }
 
 /**
- * Makes the table for `members`, one epoch after `previous`; `previous` itself when nothing changes.
- * Without members every slot belongs to nobody, with members every slot to one of them.
+ * Builds the table for `members`, one epoch after `previous`, or returns `previous` itself if nothing changes. Every
+ * slot gets an owner unless there are no members.
  * @throws RangeError when there are too many members, or a weight is out of bounds
  */
 export type MakeTable = (
@@ -27,14 +27,14 @@ export type MakeTable = (
   members: readonly Member[],
 ) => OwnerTable;
 
-/** Members of the same weight. */
+/** Returns members with equal weights. */
 export function alike(ids: readonly string[]): Member[] {
   return ids.map((id) => ({ id, weight: 1 }));
 }
 
 /**
- * The members in the order of their ids, repeated ones left out.
- * @throws RangeError as `MakeTable` does
+ * Returns the members in id order, without duplicates.
+ * @throws RangeError like `MakeTable`
  */
 export function inOrder(members: readonly Member[]): Member[] {
   const byId = new Map<string, Member>();
@@ -51,7 +51,7 @@ export function inOrder(members: readonly Member[]): Member[] {
   return [...byId.values()].toSorted((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** The table with these slots that follows `previous`; `previous` itself when it says the same. */
+/** Returns the successor of `previous` with these slots, or `previous` itself if they are equal. */
 export function following(
   previous: OwnerTable | undefined,
   service: string,

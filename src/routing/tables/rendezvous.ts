@@ -1,22 +1,21 @@
 /**
- * The `rendezvous` table: every member has a score for every slot, and the highest one owns it ("highest
- * random weight", Thaler and Ravishankar, "A Name-Based Mapping Scheme for Rendezvous", 1996). So when an
- * owner goes, exactly the second highest takes over. Weights are by the logarithm method (Schindelhauer and
- * Schomaker, "Weighted Distributed Hash Tables", SPAA 2005): the score is -weight / ln(u), where u is even
- * in (0, 1) and depends on member and slot alone.
+ * The `rendezvous` table. Every member has a score for every slot, and the highest score owns it ("highest random
+ * weight", Thaler and Ravishankar, "A Name-Based Mapping Scheme for Rendezvous", 1996). When an owner is removed, the
+ * second highest gets the slot. Weights use the logarithmic method (Schindelhauer and Schomaker, "Weighted Distributed
+ * Hash Tables", SPAA 2005): the score is -weight / ln(u), where u is uniform in (0, 1) and depends only on the member
+ * and the slot.
  *
- * Scores are those of slots, not of users' keys. 1,000 members have 65 million of them, so u is made by a
- * mix of two words of 32 bits, and members of one weight are compared by u itself, which has the same order:
- * only the best of each weight costs a logarithm. Where the owner of a slot is still there, as the table in
- * force says, nobody who was there then can be ahead of it: it is compared with those only that have come, or
- * weigh otherwise, since. The table is the same as one made from nothing.
+ * Slots are scored, not user keys. 1,000 members have 65 million scores, so u comes from mixing two 32-bit words, and
+ * members of equal weight are compared by u itself, which gives the same order. Only the best of each weight costs a
+ * logarithm. If a slot's owner in the active table is still a member, no earlier member can beat it, so it is only
+ * compared with members that are new or reweighted. The result equals a table built from scratch.
  */
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
 import { following, inOrder, type Member } from './member.ts';
 import { xxh64 } from './xxh64.ts';
 
-/** Members of one weight, in the order of their ids: what they are in the table, and 64 bits of their names. */
+/** The members with one weight, in id order: their indexes in the table, and the 64-bit hashes of their names. */
 interface WeightClass {
   readonly weight: number;
   readonly indexes: Uint16Array;
@@ -24,7 +23,7 @@ interface WeightClass {
   readonly high: Int32Array;
 }
 
-/** A `MakeTable`; it is the same after any history. */
+/** A `MakeTable` whose result does not depend on earlier tables. */
 export function rendezvousTable(
   previous: OwnerTable | undefined,
   service: string,
@@ -39,7 +38,7 @@ export function rendezvousTable(
     : { ...table, ...kindAndWeights(ordered), epoch: (previous?.epoch ?? 0) + 1 };
 }
 
-/** @param known the table in force, if it is one of this kind */
+/** @param known the active table, if it is also a rendezvous table */
 function slotsOf(members: readonly Member[], known: OwnerTable | undefined): Uint16Array {
   const slots = new Uint16Array(SLOTS).fill(NOBODY);
   if (members.length === 0) return slots;
@@ -59,13 +58,13 @@ function slotsOf(members: readonly Member[], known: OwnerTable | undefined): Uin
   return slots;
 }
 
-/** What the table after this one has to know besides who owns what. */
+/** Returns what the next table needs to know besides the owners. */
 function kindAndWeights(members: readonly Member[]): Pick<OwnerTable, 'kind' | 'weights'> {
   const weights = members.map(({ weight }) => weight);
   return { kind: 'rendezvous', ...(weights.every((weight) => weight === 1) ? {} : { weights }) };
 }
 
-/** By index into the owners of the table in force: what it is now, `NOBODY` if it went or weighs otherwise. */
+/** Maps each owner index of the active table to its new index, or to `NOBODY` if it was removed or reweighted. */
 function keptOwners(table: OwnerTable | undefined, members: readonly Member[]): number[] {
   const indexes = new Map(members.map(({ id }, index) => [id, index]));
   return (table?.owners ?? []).map((id, place) => {
@@ -74,7 +73,7 @@ function keptOwners(table: OwnerTable | undefined, members: readonly Member[]): 
   });
 }
 
-/** Members by their weights, the greatest weight first. */
+/** Groups members by weight, largest first. */
 function weightClasses(members: readonly Member[], indexes: readonly number[]): WeightClass[] {
   const byWeight = Map.groupBy(indexes, (index) => members[index]?.weight ?? 1);
   return [...byWeight]
@@ -93,7 +92,7 @@ function weightClass(members: readonly Member[], alike: readonly number[], weigh
   };
 }
 
-/** The index of the member with the highest score; of equal ones the first. */
+/** Returns the index of the member with the highest score. The first one wins a tie. */
 function bestOf(classes: readonly WeightClass[], slot: number): number {
   let owner = NOBODY;
   let highest = 0;
@@ -102,7 +101,7 @@ function bestOf(classes: readonly WeightClass[], slot: number): number {
     const index = indexes[best] ?? NOBODY;
     if (classes.length === 1) return index;
     const u = (draw(slot, low[best] ?? 0, high[best] ?? 0) + 2 ** 31 + 0.5) / 2 ** 32;
-    // -ln(u) is more than 1 - u.
+    // -ln(u) is greater than 1 - u, so this is an upper bound of the score.
     if (weight / (1 - u) < highest) continue;
     const score = -weight / Math.log(u);
     if (score < highest || (score === highest && index > owner)) continue;
@@ -125,12 +124,12 @@ function placeOfBest(low: Int32Array, high: Int32Array, slot: number): number {
   return best;
 }
 
-/** The mix `lowbias32` (Wellons, "Prospecting for Hash Functions", 2018), as a signed number. */
+/** The `lowbias32` mixer (Wellons, "Prospecting for Hash Functions", 2018), as a signed number. */
 function mixed(word: number): number {
   return draw(word, 0, 0);
 }
 
-/** The same mix of `slot` and a name, whose second word joins halfway, so that all 64 bits of it count. */
+/** Applies the same mixer to `slot` and a name's hash. The second word is added halfway, so that all 64 bits count. */
 function draw(slot: number, low: number, high: number): number {
   let word = slot ^ low;
   word = (Math.imul(word ^ (word >>> 16), 0x7feb352d) + high) | 0;

@@ -1,12 +1,10 @@
 /**
- * The `ring` table: consistent hashing (Karger and others, 1997) with the points of libketama (Richard
- * Jones at Last.fm, 2007): 40 MD5 hashes of `ID-0`, `ID-1`, … for a member of average weight, each hash
- * giving four points of 32 bits, little-endian. What stands on the circle belongs to the first point at
- * or after it.
+ * The `ring` table: consistent hashing (Karger and others, 1997) with the points of libketama (Richard Jones at
+ * Last.fm, 2007). A member of average weight has 40 MD5 hashes of `ID-0`, `ID-1`, …, and each hash gives four 32-bit
+ * little-endian points. A position on the ring belongs to the first point at or after it.
  *
- * Here slots stand on the circle, at equal distances, not keys: the ring is that of libketama, and a user
- * is where the slot is. A member whose points fall between two slots gets nothing by them, so from some 400
- * members on the table is less even than the ring it is made from.
+ * Slots, not keys, are placed on the ring, at equal distances, and a user goes wherever their slot is. Points that fall
+ * between two slots win nothing, so from about 400 members the table is less even than the underlying ring.
  */
 import { hash } from 'node:crypto';
 import { NOBODY, type OwnerTable } from '../owner-table.ts';
@@ -16,13 +14,13 @@ import { following, inOrder, type Member } from './member.ts';
 const HASHES_PER_MEMBER = 40;
 const POINTS_PER_HASH = 4;
 
-/** 2^32 - 1 is 65,535 times 65,537: the slots stand on the circle without a gap. */
+/** 2^32 - 1 is 65,535 times 65,537, so the slots cover the ring exactly. */
 const DISTANCE = (2 ** 32 - 1) / SLOTS;
 
-/** Room for the index of a member beside a point in one exact number. */
+/** Leaves room to pack a member's index and a point into one exact number. */
 const INDEXES = 2 ** 16;
 
-/** A `MakeTable`; it is the same after any history. */
+/** A `MakeTable` whose result does not depend on earlier tables. */
 export function ringTable(
   previous: OwnerTable | undefined,
   service: string,
@@ -41,18 +39,18 @@ export function ringTable(
 }
 
 /**
- * All points in ascending order, as point x 2^16 + index of its member; where two members have the same
- * point, it is the first one's.
+ * Returns all points in ascending order, each as point x 2^16 + member index. If two members share a point, the first
+ * one gets it.
  */
 export function ringPoints(members: readonly Member[]): Float64Array {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
-  // libketama computes this in floats of 32 bits, and may come out one lower where the result is whole.
+  // libketama computes this with 32-bit floats, and may be one lower when the result is an integer.
   const hashes = members.map(({ weight }) => Math.floor((HASHES_PER_MEMBER * members.length * weight) / sum));
   const points = new Float64Array(POINTS_PER_HASH * hashes.reduce((total, count) => total + count, 0));
   let at = 0;
   members.forEach(({ id }, index) => {
     for (let nth = 0; nth < (hashes[index] ?? 0); nth += 1) {
-      // A character for each byte: much cheaper than a Buffer.
+      // A string with one character for each byte is much cheaper than a Buffer.
       const digest = hash('md5', `${id}-${nth}`, 'binary');
       for (let byte = 0; byte < digest.length; byte += 4, at += 1)
         points[at] = littleEndian(digest, byte) * INDEXES + index;

@@ -1,11 +1,10 @@
 /**
- * The `steady` table: it starts from the table in force and moves as little as possible. Afterwards each
- * member has its exact share of the slots, rounded up or down, and no way to such shares moves fewer slots.
+ * The `steady` table. It starts from the active table and moves as few slots as possible. Afterwards each member has
+ * its exact share, rounded up or down, and no other way to reach such shares moves fewer slots.
  *
- * The method is how Redis Cluster and Couchbase rebalance slots, made automatic: slots without a usable
- * owner and what members have above their share go to those below it. Which shares are rounded up is
- * free, so those members' are that have the most to lose by rounding down, which makes the moves minimal;
- * beyond that the largest remainders are, as in Hamilton's method of apportionment.
+ * The method automates how Redis Cluster and Couchbase rebalance slots: slots without a usable owner, and each member's
+ * surplus, go to the members below their share. Shares are rounded up first for the members that would otherwise lose a
+ * slot, which minimizes moves, and then by largest remainder, as in Hamilton's apportionment method.
  */
 import { NOBODY, slotCounts, type OwnerTable } from '../owner-table.ts';
 import { SLOTS } from '../../protocol/slot.ts';
@@ -13,7 +12,7 @@ import { eachStretch, type Stretch } from '../stretch.ts';
 import { following, inOrder, type Member } from './member.ts';
 import { dealOut, shortest } from './stretches.ts';
 
-/** A `MakeTable`: the only one to which `previous` matters. */
+/** The only `MakeTable` whose result depends on `previous`. */
 export function steadyTable(
   previous: OwnerTable | undefined,
   service: string,
@@ -30,7 +29,7 @@ export function steadyTable(
   return following(previous, service, owners, slots);
 }
 
-/** The slots in force, as indexes into the new owners; nobody where the owner is no member. */
+/** Returns the active slots as indexes into the new owners, with `NOBODY` where the owner is no longer a member. */
 function keptSlots(previous: OwnerTable | undefined, owners: readonly string[]): Uint16Array {
   const slots = new Uint16Array(SLOTS).fill(NOBODY);
   if (previous === undefined) return slots;
@@ -40,7 +39,7 @@ function keptSlots(previous: OwnerTable | undefined, owners: readonly string[]):
   return slots;
 }
 
-/** How many slots each member is to have, in whole numbers that add up to all of them. */
+/** Returns each member's number of slots, as integers that add up to the total. */
 function sharesOf(members: readonly Member[], counts: readonly number[]): Uint32Array {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   const shares = Uint32Array.from(members, ({ weight }) => Math.floor((SLOTS * weight) / sum));
@@ -60,7 +59,7 @@ function sharesOf(members: readonly Member[], counts: readonly number[]): Uint32
   return shares;
 }
 
-/** Frees what members have above their shares. */
+/** Frees each member's surplus slots. */
 function release(slots: Uint16Array, counts: readonly number[], shares: Uint32Array): void {
   const surplus = Array.from(counts, (count, owner) => count - (shares[owner] ?? 0));
   if (surplus.every((count) => count <= 0)) return;

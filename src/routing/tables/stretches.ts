@@ -1,20 +1,20 @@
 /**
- * Slots are given away and dealt out in stretches, slots that follow each other. A router names the owner of
- * a stretch by a few prefixes, so that its maps stay small and fit the processor's caches, by which a lookup costs half of
- * what it costs in a map of all slots. Users notice nothing: a hash says to which slot they belong.
+ * Releases and assigns slots in ranges. A router covers a range with a few prefixes, so its maps stay small and fit
+ * into the CPU cache, which halves the cost of a lookup compared with a map of all slots. Users are not affected,
+ * because a hash assigns them to slots.
  */
 import { NOBODY } from '../owner-table.ts';
 import { slotsOf, type Stretch } from '../stretch.ts';
 
 /**
- * So many of these slots (ascending): the shortest stretches, so that few are left, and of the last of them its end.
- * All, if there are no more.
+ * Picks `count` of these ascending slots, or all if there are no more. It takes the shortest ranges, so that few ranges
+ * remain, and the tail of the last one.
  */
 export function shortestStretches(slots: readonly number[], count: number): number[] {
   return count >= slots.length ? [...slots] : slotsOf(shortest(stretchesOf(slots), count));
 }
 
-/** As `shortestStretches`, of whole stretches. */
+/** Like `slotsOfShortestRanges`, for slots that are given as ranges. */
 export function shortest(stretches: readonly Stretch[], count: number): Stretch[] {
   const taken: Stretch[] = [];
   let rest = count;
@@ -26,7 +26,7 @@ export function shortest(stretches: readonly Stretch[], count: number): Stretch[
   return taken;
 }
 
-/** @param slots ascending */
+/** @param slots in ascending order */
 export function stretchesOf(slots: readonly number[]): Stretch[] {
   const found: { readonly from: number; to: number }[] = [];
   for (const slot of slots) {
@@ -38,9 +38,9 @@ export function stretchesOf(slots: readonly number[]): Stretch[] {
 }
 
 /**
- * Gives `free` slots (ascending) to owners that have room left: to the owner of the slot before, else to the first that
- * has any.
- * @param room by owner how many slots it may be given; is used up
+ * Assigns the ascending `free` ranges to owners that have room: preferably the owner of the preceding slot, and
+ * otherwise the first one with room.
+ * @param room the number of slots that each owner may get; it is decremented
  */
 export function dealOut(slots: Uint16Array, free: readonly Stretch[], room: Uint32Array): void {
   let next = 0;

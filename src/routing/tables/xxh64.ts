@@ -1,6 +1,6 @@
 /**
- * XXH64, for names: a handful of short ones at a time.
- * Source: xxHash fast digest algorithm, chapter "XXH64 Algorithm Description" (xxhash_spec.md).
+ * XXH64, for hashing a few short names at a time. Source: the xxHash specification, chapter "XXH64 Algorithm
+ * Description" (xxhash_spec.md).
  */
 const PRIME_1 = 0x9e3779b185ebca87n;
 const PRIME_2 = 0xc2b2ae3d27d4eb4fn;
@@ -33,7 +33,7 @@ function avalanche(hash: bigint): bigint {
   return mixed ^ (mixed >> 32n);
 }
 
-/** The 64-bit hash of `bytes`. */
+/** Returns the 64-bit hash of `bytes`. */
 export function xxh64(bytes: Uint8Array, seed: bigint): bigint {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let at = bytes.length - (bytes.length % STRIPE_BYTES);

@@ -1,10 +1,10 @@
-/** What a router is told of the services of an application, without their instances. Pure. */
+/** Derives the router's backends from an application's services, without their instances. Pure. */
 import { defined } from '../../../base/defined.ts';
 import { listeningServices } from '../../../app/listening-services.ts';
 import type { App } from '../../../app/model.ts';
 import type { BackendSpec } from './router-spec.ts';
 
-/** Users of a service that hands sessions over follow the table, and have no pins. */
+/** A service with handoff has no sticky sessions, because its users always follow the owner table. */
 export function backendsOf(app: App): Omit<BackendSpec, 'servers'>[] {
   return listeningServices(app).map(({ name, health, stateful }) => ({
     service: name,

@@ -1,26 +1,28 @@
 /**
- * What instances are told of where a request comes from. Without `trustedProxies` each proxy is believed, and the caller's
- * address is added to what it says. With them there is one address: that of the last one who is not a trusted proxy.
+ * Sets the X-Forwarded-For header. Without `trustedProxies`, every proxy is trusted and the peer's address is appended
+ * to the header. With it, the header holds one address: the last one that is not a trusted proxy.
  */
 import { UserError } from '../../../base/errors.ts';
 import type { RouterSpec } from './router-spec.ts';
 
-/** How many trusted proxies there can be one behind the other; Google's load balancer alone counts as two. */
+/** The longest supported chain of trusted proxies. Google's load balancer alone counts as two. */
 const MOST_PROXIES = 4;
 
-/** Who comes by the socket has no address: the worker before this one has said who it is. */
+/**
+ * A request over the Unix socket has no address. It comes from the previous worker, which has already set the header.
+ */
 const HAS_ADDRESS = '{ var(sess.from) -m found }';
 
 const MAPPED_PREFIX = '^::ffff:';
 
-/** As `option forwardfor`, at half the cost, since the address is put into words once a connection. */
+/** Like `option forwardfor` at half the cost, because the address is formatted once for each connection. */
 const ADDRESS_LINES = [
   '  tcp-request session set-var(sess.from) src,concat()',
-  // Where the router listens on both families, one who comes by IPv4 has such an address.
+  // On a dual-stack listener, an IPv4 client has an IPv4-mapped address.
   `  tcp-request session set-var(sess.from) var(sess.from),regsub(${MAPPED_PREFIX},) if { var(sess.from) -m reg ${MAPPED_PREFIX}[0-9]+[.] }`,
 ];
 
-/** These lines come before any that looks at X-Forwarded-Proto. */
+/** These lines must come before any that read X-Forwarded-Proto. */
 export function clientAddressLines({ trustedProxies }: Pick<RouterSpec, 'trustedProxies'>): string[] {
   if (trustedProxies === undefined)
     return [

@@ -1,11 +1,13 @@
 /**
- * The section of a service in HAProxy's configuration.
+ * Generates a service's backend section of the HAProxy configuration.
  *
- * What always holds: a user of a stateful service is sent to the pin, else to the owner that the map names,
- * else gets 503 with Retry-After. Servers of stateful services have weight 0, so that load balancing never
- * has a candidate and no user reaches a random instance. Nobody follows the map before the pins are known, nor
- * in a worker that stops because of another one. With hand-over there are no pins: the map decides, and where its
- * owner cannot be reached, any instance does, since each knows who the owner is or waits until it is known.
+ * Invariants: a user of a stateful service goes to their sticky session's instance, or else to the owner in the map, or
+ * else gets 503 with Retry-After. Those servers have weight 0, so load balancing never has a candidate and no user
+ * reaches a random instance. No request follows the map before the stick table is synced, nor in a worker that is being
+ * replaced.
+ *
+ * With handoff there are no sticky sessions. The map decides, and if its owner is unreachable any instance will do,
+ * because each one knows the owner or waits until it does.
  */
 import { BEGINS, deletes, hasEnded, markLines, PIN, STORES_MARK } from './ended-sessions.ts';
 import { address, quoted, token } from './haproxy-words.ts';
@@ -18,31 +20,32 @@ import { HAS_SUCCESSOR } from './router-end.ts';
 import { WAIT_FOR_INSTANCE_LINE } from './wait-for-instance.ts';
 import { PINS_KNOWN, WAIT_FOR_PINS } from './wait-for-pins.ts';
 
-/** The peers section that stateful services' pins are taught in. */
+/** The peers section over which stick tables are replicated. */
 export const PEERS = 'holdfast_peers';
 
 /**
- * A pin's key is a digest, so neither the length nor the bytes of a user's name matter. Whoever finds another user's digest
- * gets that user's instance, as whoever sends that user's name does: it need not withstand attacks, and costs a third.
+ * A stick-table key is a hash, so the length and bytes of a user's key do not matter. A collision only routes to that
+ * user's instance, as sending that user's key would. So the hash need not resist attacks, and this one costs a third of
+ * one that does.
  */
 const DIGEST = 'xxh64,hex';
 const DIGEST_CHARACTERS = 16;
 const PINS = '200k';
 
-/** The key of a user's pin. */
+/** Returns a user's stick-table key. */
 export function pinKey(user: string): string {
   const digest = xxh64(Buffer.from(user, 'utf8'), 0n);
   return digest.toString(16).toUpperCase().padStart(DIGEST_CHARACTERS, '0');
 }
 
-/** The server that stands for the next worker; no instance can have this name. */
+/** The server that forwards to the next worker. No instance can have this name. */
 export const NEXT_WORKER = 'holdfast_next';
-/** No instance has it as its id. */
+/** No instance can have this id. */
 const NEXT_ID = 2_147_483_647;
 /**
- * A worker that stops still answers a last request on each connection that a client has kept. It empties its stick table
- * once it has taught the next worker, and is told nothing any more, neither of tables nor of instances that have come and
- * gone, nor of users who were let go: that is known there only.
+ * A stopping worker still serves one last request on each keep-alive connection. It empties its stick table after
+ * syncing it to the next worker, and gets no more updates about tables, instances or released users. So it forwards
+ * these requests to the next worker.
  */
 const NEXT_WORKER_LINE = `  use-server ${NEXT_WORKER} if ${HAS_SUCCESSOR}`;
 
@@ -54,7 +57,7 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
     '  balance roundrobin',
     `  option httpchk`,
     `  http-check send meth GET uri ${quoted(backend.readyPath)} ver HTTP/1.1 hdr Host ${service}`,
-    // While the path changes with a release, instances of the other version answer 404: they are as well as before.
+    // When a release changes the path, instances of the other version respond with 404 but are still healthy.
     '  http-check expect status 200-499',
     ...checkTimeout(backend),
     ...reserveLines(cookiesOfOthers(backend, spec)).map((line) => `  ${line}`),
@@ -65,7 +68,7 @@ export function backendSection(backend: BackendSpec, spec: RouterSpec): string[]
   ];
 }
 
-/** The cookies that the router assigns for other services, which a page of this one may call. */
+/** Returns the cookies that the router assigns for other services, which a page of this service may call. */
 function cookiesOfOthers({ stateful }: BackendSpec, { backends }: RouterSpec): string[] {
   const own = stateful?.key.kind === 'cookie' ? stateful.key.name : undefined;
   const keys = backends.flatMap((backend) => backend.stateful?.key ?? []);
@@ -74,10 +77,10 @@ function cookiesOfOthers({ stateful }: BackendSpec, { backends }: RouterSpec): s
 }
 
 /**
- * The parameters of a server, in the configuration as in the command that adds one. A server added by
- * command has none of the usual defaults: without the two for the pool HAProxy makes a connection for
- * every request, at three times the cost. Idle connections go before Node, after 5 s, would close them.
- * @param isBalanced false: users come by pin and map only
+ * Returns a server's parameters, for both the configuration and `add server`. A server that is added at runtime gets
+ * none of the usual defaults: without the two pool settings, HAProxy opens a connection for every request, at three
+ * times the cost. Idle connections are purged before Node.js would close them after 5 s.
+ * @param isBalanced false if users only reach it through the stick table and the map
  */
 export function serverParameters(id: number, isBalanced: boolean): string {
   const weight = isBalanced ? '' : ' weight 0';
@@ -87,8 +90,8 @@ export function serverParameters(id: number, isBalanced: boolean): string {
 }
 
 /**
- * A connection that could not be made has carried nothing: another instance may take the request. One that
- * ended without an answer may have carried it, so only what is only read is asked again.
+ * A connection that failed has carried nothing, so another instance may take the request. One that closed without a
+ * response may have carried it, so only read-only requests are retried.
  */
 const STATELESS_LINES = [
   '  retries 3',
@@ -100,8 +103,8 @@ const STATELESS_LINES = [
 ];
 
 /**
- * Its users have nowhere else to go: an instance that is only slow, on a machine that is very busy, keeps them
- * waiting. One that is dead refuses the connection, or lets it time out, which is noticed as soon as elsewhere.
+ * A stateful service gets a long check timeout. Its users have nowhere else to go, so they wait for an instance that is
+ * only slow. A dead instance refuses the connection or lets it time out, which is detected as quickly as usual.
  */
 const PATIENT_CHECK_MS = 10_000;
 
@@ -110,7 +113,10 @@ function checkTimeout({ checkMs = 0, stateful }: BackendSpec): string[] {
   return patience === 0 ? [] : [`  timeout check ${patience}ms`];
 }
 
-/** A request that names no user, or perhaps two, is refused: whoever reads it otherwise would see another user. */
+/**
+ * A request with no user key, or an ambiguous one, is rejected, because the service might read a different user from
+ * it.
+ */
 function statefulLines(service: string, stateful: StatefulSpec, { fleet }: RouterSpec): string[] {
   const userKey = stateful.key;
   if (userKey.kind !== 'path') token(userKey.name, userKey.kind);
@@ -130,9 +136,9 @@ function statefulLines(service: string, stateful: StatefulSpec, { fleet }: Route
 }
 
 /**
- * An instance may close a connection on which it has been asked nothing for a while, in the moment in which the router
- * asks: whoever only reads is asked for again, at the same instance. A connection that could not be made is not tried
- * again: HAProxy 2.6 loses count of a request that waits for that, and crashes when its server is deleted.
+ * An instance may close an idle connection just as the router reuses it, so read-only requests are retried on the same
+ * instance. A failed connection is not retried: HAProxy 2.6 loses count of a request that waits for the retry, and
+ * crashes when its server is deleted.
  */
 const PINNED_LINES = [
   '  retries 3',
@@ -141,8 +147,9 @@ const PINNED_LINES = [
 ];
 
 /**
- * Instances that hand sessions over forward requests to each other, and believe only each other. What the owner did not take,
- * or what only reads and got no answer, another instance takes, and lets it wait for the next owner.
+ * Instances with handoff forward requests to each other and trust only each other, so clients must not set those
+ * headers. If the owner does not accept a request, or a read-only one gets no response, another instance takes it and
+ * holds it for the next owner.
  */
 const HAND_OVER_LINES = [
   '  retries 3',
@@ -153,7 +160,10 @@ const HAND_OVER_LINES = [
   '  http-request del-header Authorization-Holdfast',
 ];
 
-/** Sends whom the condition holds for to the slot's owner: by the changes, else by the map they were made to. */
+/**
+ * Routes the requests that match `condition` to the slot's owner, looking first in the delta map and then in the base
+ * map.
+ */
 function ownerLines(service: string, key: string, condition = 'TRUE'): string[] {
   const changed = ownerExpression(key, changesFile(service));
   return [
@@ -163,19 +173,19 @@ function ownerLines(service: string, key: string, condition = 'TRUE'): string[] 
 }
 
 /**
- * Whether a user follows the map is found out once a request; only who does is pinned, so that a request of somebody who
- * is pinned stores nothing. To be matched keeps a pin alive. In a worker that gives its requests to the next one it would do
- * harm: HAProxy does not teach what is used while it teaches.
+ * Whether a user follows the map is decided once for each request, and only such a user gets an entry stored, so the
+ * requests of an existing sticky session store nothing. Matching an entry keeps it alive. A worker that forwards to its
+ * successor must not match, because HAProxy does not sync an entry that is touched during the sync.
  */
 function pinLines(service: string, stateful: StatefulSpec, key: string, sharesPins: boolean): string[] {
   const { idleMs } = stateful;
   const table = `stick-table type string len ${DIGEST_CHARACTERS} size ${PINS} expire ${idleMs}ms`;
-  // Who is not in the table has the server 0 there.
+  // A user without an entry has server id 0.
   const noPin = sharesPins ? `-f ${freedFile(service)}` : '0';
   return [
     `  ${table} srvkey name ${STORES_MARK} peers ${PEERS}`,
     `  stick match var(${PIN}) unless ${FOLLOWS_MAP} || ${HAS_SUCCESSOR}`,
-    // Of several rules for one table HAProxy follows the first that holds.
+    // HAProxy follows the first matching rule for a table.
     ...(stateful.key.kind === 'cookie' ? nextPinLines(stateful.key.name) : []),
     `  stick store-response var(${PIN}) if ${BEGINS}`,
     `  http-request set-var(${PIN}) ${key},${DIGEST}`,
@@ -189,7 +199,10 @@ function pinLines(service: string, stateful: StatefulSpec, key: string, sharesPi
   ];
 }
 
-/** A service that sets the cookie itself, as at a login, has the session that goes with it: the user's next key is pinned there. */
+/**
+ * A service that sets the cookie itself, for example at login, holds the matching session. The new key is therefore
+ * stuck to that instance.
+ */
 function nextPinLines(cookie: string): string[] {
   const sets = `{ res.cook(${cookie}) -m found } !{ ${deletes(cookie)} }`;
   return keysSetBy(cookie).map((key) => `  stick store-response '${key},${DIGEST}' if ${sets}`);
@@ -198,8 +211,8 @@ function nextPinLines(cookie: string): string[] {
 const FOLLOWS_MAP = '{ var(txn.follows) -m found }';
 
 /**
- * A stateless server that drains starts `disabled`: weight 0 in the file would stay its full weight
- * when it becomes ready again.
+ * A draining stateless server starts as `disabled`. With weight 0 in the file, it would keep that weight when it
+ * becomes ready again.
  */
 function serverLine({ name, id, host, port, state }: ServerSpec, stateful: BackendSpec['stateful']): string {
   const disabled = state === 'drain' && stateful === undefined ? ' disabled' : '';

@@ -1,10 +1,10 @@
 /**
- * The configuration of the router, as text for HAProxy 2.6 and later. Nothing is evaluated for a stateless
- * service beyond the choice of its backend, whether there is an instance, whether it may be asked again, and whether a
- * cookie is to be reserved for another service; `haproxy-backend.ts` has what holds for stateful ones.
+ * Generates the router's configuration for HAProxy 2.6 and later. For a stateless service it only evaluates the route,
+ * whether an instance is available, whether a retry is safe, and whether to reserve a cookie for another service.
+ * `haproxy-backend.ts` describes stateful services.
  *
- * Other files are named by file name alone: HAProxy must run in the folder that holds them, which keeps the
- * folder's own name, whatever is in it, out of HAProxy's expressions.
+ * Other files are referenced by name only, so HAProxy must run in their folder. This keeps the folder's path, with
+ * whatever characters it has, out of HAProxy's expressions.
  */
 import { backendSection, PEERS } from './haproxy-backend.ts';
 import { clientAddressLines } from './client-address.ts';
@@ -18,23 +18,22 @@ import type { RouterSpec } from './router-spec.ts';
 import { INSTANCE_SCRIPT_LINE } from './wait-for-instance.ts';
 import { pinsScriptLines, pinsSection } from './wait-for-pins.ts';
 
-/** The backend that answers 404; no service can have this name. */
+/** The backend that responds with 404. No service can have this name. */
 export const NO_ROUTE_BACKEND = 'holdfast_no_route';
 
-/** The name among its peers of a router that shares its pins with none. */
+/** The peer name of a router that has no other peers. */
 export const ALONE = 'local';
 
 /**
- * Arguments that start HAProxy with `configFile`: a master with one worker. SIGUSR2 makes it reload; a
- * master that is still busy with its last start or reload loses that signal, so whoever sends it looks
- * at the generation in force and sends it again.
- * @param self the router's name in its fleet
+ * Returns the arguments that start HAProxy as a master with one worker. SIGUSR2 triggers a reload. A master that is
+ * still busy starting or reloading loses that signal, so the sender checks the active generation and resends it.
+ * @param self the router's peer name
  */
 export function haproxyArguments(configFile: string, self: string = ALONE): string[] {
   return ['-W', '-f', configFile, '-L', self];
 }
 
-/** @throws UserError when a name or path cannot be written into HAProxy's configuration. */
+/** @throws UserError when a name or path cannot be written into HAProxy's configuration */
 export function haproxyConfig(spec: RouterSpec): string {
   return [
     ...globalSection(spec),
@@ -52,13 +51,14 @@ export function haproxyConfig(spec: RouterSpec): string {
 }
 
 /**
- * What the head of a request or answer may have, as with nginx: sign-on services fill several cookies of 4 KB. HAProxy has
- * words of its own for a request with more, a 400.
+ * The size limit for request and response headers, the same as in nginx. Single sign-on services set several 4 KB
+ * cookies. HAProxy itself answers a larger request with 400.
  */
 const MOST_HEAD = '32 KB';
 /**
- * The head is kept in one buffer, with 1 KB for what the router adds and a few bytes for each header. HAProxy copies the whole
- * buffer twice for each request that it may send again: with its usual 16 KB a GET costs 3 to 5 µs less.
+ * The headers must fit into one buffer, with 1 KB for those that the router adds and a few bytes for each header.
+ * HAProxy copies the whole buffer twice for each retryable request, so a GET costs 3 to 5 µs more than with the default
+ * 16 KB.
  */
 const HEAD_LINES = ['  tune.bufsize 40960', '  tune.http.maxhdr 500'];
 
@@ -81,8 +81,8 @@ function globalSection(spec: RouterSpec): string[] {
 }
 
 /**
- * Carries the pins over a reload: the old worker tells them to the new one at the router's own address.
- * Others in the section are told every pin as it is made, and teach theirs to a router that starts.
+ * Carries the stick tables across a reload: the old worker syncs them to the new one through the router's own peer
+ * address. Other peers receive every new entry, and sync theirs to a router that starts.
  */
 function peersSection(spec: RouterSpec): string[] {
   if (!hasPins(spec)) return [];
@@ -118,8 +118,8 @@ function defaultsSection({ fleet, isProxied = false }: RouterSpec): string[] {
 }
 
 /**
- * On a network a machine can die without a word: a connection on which nothing comes is asked after 2 s, and
- * cut when two more seconds bring no answer. The kernel answers for an instance that is only slow.
+ * A node can die without closing its connections. TCP keepalive probes a connection after 2 idle seconds and closes it
+ * after 2 more without a reply. The kernel replies for an instance that is only slow.
  */
 const DEAD_PEER_LINES = [
   '  option srvtcpka',
@@ -129,8 +129,8 @@ const DEAD_PEER_LINES = [
 ];
 
 /**
- * At a reload an idle connection gets one more answer with `Connection: close`, not a reset. What comes by the
- * socket comes from the worker before this one, which has said who the client is.
+ * After a reload, an idle connection gets one more response with `Connection: close` instead of a reset. Requests over
+ * the Unix socket come from the previous worker, which has already set the client's address.
  */
 function frontendSection(spec: RouterSpec): string[] {
   const { host, port, routes, sockets, fleet } = spec;
@@ -142,15 +142,15 @@ function frontendSection(spec: RouterSpec): string[] {
     ...tlsBindLines(host, spec.tls),
     `  bind ${quoted(`unix@${sockets.next}`)}`,
     '  option idle-close-on-response',
-    // First, since it has rules for connections, and HAProxy warns of such behind those for requests.
+    // These come first because they include session rules, and HAProxy warns if those follow request rules.
     ...clientAddressLines(spec),
     ...READY_LINES,
     CROWDED_LINE,
     ...(fleet === undefined ? [] : [LEAVE_LINE]),
     ...tlsRules(spec.tls),
-    // What a proxy before the router says is kept, for the address as for the protocol.
+    // The protocol that an upstream proxy reports is kept, like the address.
     '  http-request add-header X-Forwarded-Proto http unless { req.fhdr(x-forwarded-proto) -m found }',
-    // It is about the instance's connection to the router, and the client has another one (RFC 9110, 7.6.1).
+    // This header describes the instance's connection to the router, not the client's (RFC 9110, 7.6.1).
     '  http-response del-header Keep-Alive',
     ...acls,
     `  default_backend ${fallback === undefined ? NO_ROUTE_BACKEND : token(fallback, 'service')}`,
@@ -158,7 +158,7 @@ function frontendSection(spec: RouterSpec): string[] {
   ];
 }
 
-/** A path covers itself and what lies below it, by whole segments. */
+/** A route matches its path and everything below it, by whole segments. */
 function routeLines({ path, service }: { path: string; service: string }, index: number): string[] {
   const whole = path.replace(/\/+$/, '');
   return [

@@ -1,14 +1,14 @@
-/** Names, addresses and texts as HAProxy's configuration and commands take them. */
+/** Validates and quotes names, addresses and text for HAProxy's configuration and commands. */
 import { hostAndPort } from '../../../base/host-and-port.ts';
 import { UserError } from '../../../base/errors.ts';
 
-/** Host and port as HAProxy writes them; IPv6 addresses in brackets. */
+/** Formats a host and port, with an IPv6 address in brackets. */
 export function address(host: string, port: number): string {
   if (!/^[\w.:*-]+$/.test(host)) throw new UserError(`The router cannot use the address ${show(host)}`);
   return hostAndPort(host, port);
 }
 
-/** A name that HAProxy takes as one word and that its expressions take as one argument. */
+/** Returns a name that is safe as one word in the configuration and as one argument in an expression. */
 export function token(name: string, what: string): string {
   if (/^[\w.-]+$/.test(name)) return name;
   throw new UserError(
@@ -16,7 +16,7 @@ export function token(name: string, what: string): string {
   );
 }
 
-/** Inside double quotes HAProxy knows backslash escapes and variables; a line break must be escaped. */
+/** Inside double quotes HAProxy expands backslash escapes and variables, and a line break must be escaped. */
 export function quoted(text: string): string {
   const escaped = text.replaceAll(/["\\$]/g, String.raw`\$&`).replaceAll('\n', String.raw`\n`);
   if (/\p{Cc}/u.test(escaped))

@@ -1,27 +1,27 @@
 /**
- * A router that ends goes on as before for a while, and tells each client with its next answer to connect
- * elsewhere. It is not stopped meanwhile: a worker that stops forgets the pins some seconds later, and hears no more
- * of what changes, while clients keep idle connections to it for longer.
+ * Graceful shutdown of a router. It keeps serving for a while, and tells each client with its next response to
+ * reconnect elsewhere. The worker is not stopped during that time, because a stopping worker drops its stick tables
+ * after a few seconds and gets no more updates, while clients keep idle connections for longer.
  *
- * That it ends is told by a server of a backend that gets no requests: it is in maintenance then.
+ * The shutdown flag is a server in a backend that gets no requests. It is put into maintenance to signal the shutdown.
  */
 /** No service can have this name. */
 export const END_BACKEND = 'holdfast_end';
 const STAYS_SERVER = 'stays';
 
-/** True until the router is told to end. */
+/** The condition that the router is not shutting down. */
 export const STAYS = `{ srv_is_up(${END_BACKEND}/${STAYS_SERVER}) }`;
 
-/** Tells the worker that there will be no other after it, and that its clients should leave. */
+/** Tells the worker that it has no successor and that its clients should reconnect elsewhere. */
 export const END_COMMAND = `set server ${END_BACKEND}/${STAYS_SERVER} state maint`;
 
-/** Holds in a worker that stops because another has taken its place. */
+/** The condition that this worker is stopping because another has replaced it. */
 export const HAS_SUCCESSOR = `{ stopping } ${STAYS}`;
 
-/** For the frontend. A client of HTTP/2 does not see it, and is told when the worker stops. */
+/** A frontend rule. An HTTP/2 client does not see it, and is only notified when the worker stops. */
 export const LEAVE_LINE = `  http-after-response set-header Connection close unless ${STAYS}`;
 
-/** @param ends a worker that takes another's place meanwhile knows it from its start */
+/** @param ends whether the router is shutting down, so that a worker that starts during the shutdown knows it too */
 export function endSection(ends: boolean): string[] {
   return [`backend ${END_BACKEND}`, `  server ${STAYS_SERVER} 127.0.0.1:1${ends ? ' disabled' : ''}`, ''];
 }

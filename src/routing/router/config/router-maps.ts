@@ -1,10 +1,10 @@
-/** The files that HAProxy's expressions look users up in: names and texts. */
+/** The names and contents of the map files in which HAProxy looks up users. */
 import { token } from './haproxy-words.ts';
 import { changedSlots, NOBODY } from '../../owner-table.ts';
 import { SLOTS } from '../../../protocol/slot.ts';
 import type { OwnerTable } from '../../owner-table.ts';
 
-/** Slots that follow each other and have the same owner, by its place in the table; without `to`. */
+/** A range of consecutive slots with the same owner index. `to` is exclusive. */
 interface Stretch {
   readonly from: number;
   to: number;
@@ -12,8 +12,8 @@ interface Stretch {
 }
 
 /**
- * Keys of the maps are slots, written as the IPv4 addresses of the same number: HAProxy finds a number of four bytes
- * at half the cost of a text, and takes prefixes, the fewest that cover the stretch and nothing else.
+ * Map keys are slot numbers written as IPv4 addresses. HAProxy looks up a four-byte number at half the cost of a
+ * string, and it supports prefixes. This returns the fewest prefixes that cover exactly the range.
  */
 function linesOf({ from, to }: Stretch, owner: string): string[] {
   const lines: string[] = [];
@@ -31,7 +31,10 @@ function linesOf({ from, to }: Stretch, owner: string): string[] {
 /** A power of two. */
 const MORE_THAN_SLOTS = 2 ** 17;
 
-/** The stretches of all slots. Loops over them are functions of their own: users wait until a router knows a table. */
+/**
+ * Returns the ranges of all slots. The loops are separate functions so that V8 optimizes them, because users wait until
+ * a router has a table.
+ */
 function stretchesOf(places: Uint16Array): Stretch[] {
   const found: Stretch[] = [];
   for (let from = 0; from < places.length;) {
@@ -48,7 +51,7 @@ function endOfStretch(places: Uint16Array, from: number): number {
   return to;
 }
 
-/** The stretches of some slots (ascending). */
+/** Returns the ranges of the given slots, which must be ascending. */
 function stretchesAmong(slots: readonly number[], places: Uint16Array): Stretch[] {
   const found: Stretch[] = [];
   let last: Stretch | undefined;
@@ -60,38 +63,39 @@ function stretchesAmong(slots: readonly number[], places: Uint16Array): Stretch[
   return found;
 }
 
-/** Key of the map entry that holds the epoch of the table in force; no slot's. */
+/** The key of the map entry that holds the table's epoch. It is not a slot. */
 export const EPOCH_ENTRY = '255.255.255.255';
 
-/** HAProxy's expression for the owner that a map names, where `key` is the expression for a user. */
+/**
+ * Returns the HAProxy expression that looks up the owner in `map`, where `key` is the expression for the user's key.
+ */
 export function ownerExpression(key: string, map: string): string {
   return `${key},xxh32,mod(${SLOTS}),map_ip(${map})`;
 }
 
-/** File name of a service's map. */
+/** Returns the file name of a service's base map. */
 export function mapFile(service: string): string {
   return `${service}.map`;
 }
 
 /**
- * File name of the map of what has changed since the service's map was made: what it has for a slot goes before that.
- * HAProxy 2.6 finds an entry to change by looking at all of them, 1 ms each; so a change of few slots is
- * a small map that is swapped, which is atomic too.
+ * Returns the file name of a service's delta map, which overrides the base map. HAProxy 2.6 scans all entries to change
+ * one, which takes 1 ms each time. So a small change is made by swapping this small map, which is also atomic.
  */
 export function changesFile(service: string): string {
   return `${service}.changes`;
 }
 
-/** In a map of changes the owner of a slot that nobody owns any more; no instance can have this name. */
+/** The value in a delta map for a slot that has lost its owner. No instance can have this name. */
 const NO_OWNER = '-';
 
-/** The owner table as a map file: the epoch, then the owner of every slot that has one, by stretches. */
+/** Renders an owner table as a map file: the epoch, then the owner of every owned range. */
 export function ownerMap(table: OwnerTable): string {
   const owned = stretchesOf(table.slots).filter(({ place }) => place !== NOBODY);
   return mapOf(String(table.epoch), table, owned);
 }
 
-/** The map that makes `base` into `table`: both epochs, then the slots in which they differ. */
+/** Renders the delta map that turns `base` into `table`: both epochs, then the slots that differ. */
 export function changesMap(base: OwnerTable, table: OwnerTable): string {
   return mapOf(`${table.epoch}-${base.epoch}`, table, stretchesAmong(changedSlots(base, table), table.slots));
 }
@@ -103,8 +107,8 @@ function mapOf(epoch: string, table: OwnerTable, stretches: readonly Stretch[]):
 }
 
 /**
- * The epoch in force, from the epoch entries of the map and of its changes; undefined without any. Changes that
- * were made to another map than this one leave some slots at one epoch and some at the other: the older counts.
+ * Returns the active epoch from the epoch entries of the base and delta maps, or undefined without any. If the delta
+ * was made for another base, the slots are at mixed epochs and the older one counts.
  */
 export function epochInForce(map: string | undefined, changes: string | undefined): number | undefined {
   if (map === undefined) return undefined;
@@ -114,14 +118,14 @@ export function epochInForce(map: string | undefined, changes: string | undefine
 }
 
 /**
- * File name of the list of a service's servers whose pins no longer count, by id; routers that share their
- * pins have one. A user without a pin has the id 0 there, so both go to the owner that the map names.
+ * Returns the file name of the list of server ids whose stick-table entries are ignored. Only routers with peers have
+ * one. A user without an entry has id 0, which is in the list too, so both go to the owner in the map.
  */
 export function freedFile(service: string): string {
   return `${service}.freed`;
 }
 
-/** The text of such a list. */
+/** Renders that list. */
 export function freedList(ids: Iterable<number>): string {
   return `${[0, ...ids].join('\n')}\n`;
 }

@@ -1,22 +1,24 @@
-/** What a router is told: addresses, routes, services and their instances. */
+/** The input of a router's configuration: addresses, routes, services and their instances. */
 import type { UserKey } from '../../../app/model.ts';
 
 export interface RouterSpec {
-  /** Told by the running router, so that it can be seen which configuration is in force. */
+  /** The running router reports this, which shows which configuration is active. */
   readonly generation: string;
   readonly host: string;
   readonly port: number;
-  /** HTTPS beside HTTP; the certificate is a file of its own. */
+  /** Adds an HTTPS listener. The certificate is in a separate file. */
   readonly tls?: TlsSpec;
-  /** Addresses and networks of proxies that are believed who the user is; without it everybody is. */
+  /** The addresses and networks of the proxies whose forwarding headers are trusted. By default all are trusted. */
   readonly trustedProxies?: readonly string[];
-  /** Load balancers or other proxies come by, which keep connections for long. */
+  /** Whether there are proxies in front, which keep idle connections for a long time. */
   readonly isProxied?: boolean;
-  /** Paths of Unix sockets, at most 100 bytes long. */
+  /** The paths of the Unix sockets, each at most 100 bytes long. */
   readonly sockets: RouterSockets;
-  /** The routers that share their pins; without it this one has its own, carried over reloads by the socket. */
+  /**
+   * The peers that share stick tables. Without it the router has its own, which a Unix socket carries across reloads.
+   */
   readonly fleet?: FleetSpec;
-  /** It is to end, so its clients should go elsewhere. */
+  /** Whether the router is shutting down, so that clients should reconnect elsewhere. */
   readonly ends?: boolean;
   /** Longest path first. */
   readonly routes: readonly { readonly path: string; readonly service: string }[];
@@ -25,25 +27,25 @@ export interface RouterSpec {
 
 export interface TlsSpec {
   readonly port: number;
-  /** Sends who comes by HTTP to HTTPS; without it both are served. */
+  /** Redirects HTTP to HTTPS. Without it both are served. */
   readonly redirect?: {
-    /** Where users reach HTTPS. */
+    /** The HTTPS port as users see it. */
     readonly port: number;
-    /** Names of hosts, without port, under which HTTP is served all the same. */
+    /** The host names, without a port, that are exempt from the redirect. */
     readonly except: readonly string[];
   };
 }
 
 export interface RouterSockets {
-  /** For commands. */
+  /** The runtime API. */
   readonly runtime: string;
-  /** For the pins handed over at a reload. */
+  /** Carries the stick tables to the next worker at a reload. */
   readonly peer: string;
-  /** For requests that a worker which stops gives to the next one. */
+  /** Carries requests from a stopping worker to the next one. */
   readonly next: string;
 }
 
-/** A router by its name among the others, and where it talks with them about pins: TCP, in the clear. */
+/** A router's peer name, and the address of its peers protocol, which is unencrypted TCP. */
 export interface PeerSpec {
   readonly name: string;
   readonly host: string;
@@ -57,34 +59,37 @@ export interface FleetSpec {
 
 export interface BackendSpec {
   readonly service: string;
-  /** Path whose 2xx answer means that an instance can take requests. */
+  /** The path whose 2xx response means that an instance is ready. */
   readonly readyPath: string;
-  /** How long its answer may take, in ms; without it as long as is usual. */
+  /** The health check timeout in ms, if it differs from the default. */
   readonly checkMs?: number;
   readonly stateful?: StatefulSpec;
   readonly servers: readonly ServerSpec[];
 }
 
 export interface StatefulSpec {
-  /** What names a user. */
+  /** The part of a request that identifies the user. */
   readonly key: UserKey;
-  /** How long an unused session lives; ms. */
+  /** How long an idle session lives, in ms. */
   readonly idleMs: number;
   /**
-   * A user stays at the instance that served it first, whatever the table says; so without a word. With hand-over it is
-   * false: sessions follow the table.
+   * Whether sessions are sticky, so that a user stays on the first instance whatever the table says. The default is
+   * true. With handoff it is false, because sessions follow the table.
    */
   readonly pins?: boolean | undefined;
 }
 
 export interface ServerSpec {
-  /** Instance id, as owner tables name it. */
+  /** The instance id, as in owner tables. */
   readonly name: string;
-  /** At least 1, the same for one name as long as it exists: pins are cleared by it. */
+  /** A number from 1 that stays the same while the server exists. Stick-table entries are cleared by it. */
   readonly id: number;
   readonly host: string;
   readonly port: number;
-  /** A stateless service's `drain` gets no new requests. A stateful one keeps its users until the table and the pins change. */
+  /**
+   * A stateless server in `drain` gets no new requests. A stateful one keeps its users until the table and the sticky
+   * sessions change.
+   */
   readonly state: 'ready' | 'drain';
 }
 
@@ -92,12 +97,12 @@ interface Service {
   readonly stateful?: { readonly pins?: boolean | undefined } | undefined;
 }
 
-/** Whether the router pins the users of this service. */
+/** Returns whether this service has sticky sessions. */
 export function isPinning({ stateful }: Service): boolean {
   return stateful !== undefined && stateful.pins !== false;
 }
 
-/** Whether users of any service are pinned. */
+/** Returns whether any service has sticky sessions. */
 export function hasPins({ backends }: { readonly backends: readonly Service[] }): boolean {
   return backends.some(isPinning);
 }

@@ -1,13 +1,15 @@
-/** HTTPS in HAProxy's configuration: listener, versions and ciphers, who is sent from HTTP to it, what instances are told. */
+/**
+ * The TLS part of HAProxy's configuration: listener, versions and ciphers, the HTTP redirect, and X-Forwarded-Proto.
+ */
 import { address } from './haproxy-words.ts';
 import type { RouterSpec, TlsSpec } from './router-spec.ts';
 
-/** Certificates and private key, by which HAProxy also names them in commands. */
+/** The file with the chain and the private key. Runtime commands also refer to the certificate by this name. */
 export const CERTIFICATE_FILE = 'tls.pem';
 
 /**
- * What browsers since about 2015 and current clients speak: TLS 1.2 with forward secrecy and authenticated
- * encryption, or 1.3. From Mozilla's "intermediate" recommendations, version 5.7, without the DHE ciphers.
+ * TLS 1.2 with forward secrecy and authenticated encryption, or TLS 1.3, which browsers have supported since about
+ * 2015. The list is Mozilla's "intermediate" recommendation, version 5.7, without the DHE ciphers.
  */
 const CIPHERS = ['ECDSA', 'RSA'].flatMap((kind) => [
   `ECDHE-${kind}-AES128-GCM-SHA256`,
@@ -30,7 +32,10 @@ export function tlsBindLines(host: RouterSpec['host'], tls: TlsSpec | undefined)
   return [`  bind ${address(host, tls.port)} ssl crt ${CERTIFICATE_FILE} alpn h2,http/1.1`];
 }
 
-/** Who comes by TLS is said to have done so, whatever the request says. A proxy with TLS before the router is believed. */
+/**
+ * A TLS request always gets `X-Forwarded-Proto: https`, whatever it sent. A TLS-terminating proxy in front of the
+ * router is trusted.
+ */
 export function tlsRules(tls: TlsSpec | undefined): string[] {
   if (tls === undefined) return [];
   const { redirect } = tls;
@@ -40,7 +45,7 @@ export function tlsRules(tls: TlsSpec | undefined): string[] {
   ];
 }
 
-/** 308 keeps method and body. */
+/** A 308 redirect keeps the method and the body. */
 function redirectRule({ port, except }: NonNullable<TlsSpec['redirect']>): string {
   const host = `req.hdr(host),regsub(:[0-9]*$,)`;
   const to = `'https://%[${host}]${port === HTTPS_PORT ? '' : `:${port}`}%[pathq]'`;

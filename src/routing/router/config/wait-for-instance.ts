@@ -1,24 +1,27 @@
 /**
- * Holds requests back while a service has no instance that takes any, for a while: one may come back in a moment. On a
- * machine that is very busy the checks may take an instance for dead that is only slow, and another for not there yet.
+ * Holds requests for a short time while a service has no available instance, because one may be back in a moment. On a
+ * very busy machine, health checks can mark a slow instance as down before its replacement is up.
  */
-/** File name of the script, beside the configuration. */
+/** The script's file name, next to the configuration. */
 export const INSTANCE_SCRIPT_FILE = 'wait-for-instance.lua';
 
-/** How long a request waits at most; ms. */
+/** The longest that a request waits, in ms. */
 export const INSTANCE_PATIENCE = 5_000;
-/** How many requests wait at a time; those beyond are refused at once. */
+/** The most requests that wait at a time. Further ones are rejected immediately. */
 const MOST_WAITING = 500;
-/** Between two looks; ms. */
+/** The polling interval, in ms. */
 const POLL = 20;
 
-/** For the section `global`. */
+/** A line for the `global` section. */
 export const INSTANCE_SCRIPT_LINE = `  lua-load ${INSTANCE_SCRIPT_FILE}`;
 
-/** For a service whose requests any instance can take. In a worker that stops backends count no servers any more. */
+/**
+ * A line for a service whose requests any instance can take. A stopping worker is exempt, because its backends count no
+ * servers.
+ */
 export const WAIT_FOR_INSTANCE_LINE = '  http-request lua.wait-for-instance if { nbsrv eq 0 } !{ stopping }';
 
-/** The script, for the Lua 5.3 that HAProxy has. */
+/** The script, for HAProxy's Lua 5.3. */
 export const INSTANCE_SCRIPT = `-- Holds requests back while a service has no instance that takes any.
 local waiting = 0
 

@@ -1,54 +1,56 @@
 /**
- * Lets nobody follow the owner table before this worker of HAProxy knows the pins: it takes requests from
- * its first moment on, and is taught the pins of the worker before it, or of other routers, a little later.
- * Until then a user without a pin waits, see `docs/decisions/0014-wait-for-stick-tables.md`.
+ * Keeps requests from following the owner table until this HAProxy worker has synced its stick tables. A worker accepts
+ * requests immediately, but receives the entries of the previous worker or of its peers a little later. Until then a
+ * user without an entry waits; see `docs/decisions/0014-wait-for-the-pins.md`.
  *
- * That the pins are known is told by a server of a backend that gets no requests: it is ready. The worker
- * finds it out by itself; who knows that there is nothing to learn may tell it sooner.
+ * The synced flag is a server in a backend that gets no requests, and is set by making that server ready. The worker
+ * sets it itself, or a caller that knows there is nothing to sync sets it earlier.
  */
 import { quoted } from './haproxy-words.ts';
 
-/** The backend whose server is ready when the pins are known; no service can have this name. */
+/** The backend with the synced flag. No service can have this name. */
 export const PINS_BACKEND = 'holdfast_pins';
-/** Its server that is ready when they are. */
+/** The server that is ready once the stick tables are synced. */
 export const PINS_KNOWN_SERVER = 'known';
 const SOCKET_VARIABLE = 'HOLDFAST_RUNTIME';
 
-/** Tells a worker that there are no pins that it could still learn. */
+/** Tells a worker that there is nothing left to sync. */
 export const PINS_KNOWN_COMMAND = `set server ${PINS_BACKEND}/${PINS_KNOWN_SERVER} state ready`;
 
-/** Holds when the pins are known; also in a worker that stops, whose backends count no servers any more. */
+/**
+ * The condition that the stick tables are synced. It also works in a stopping worker, whose backends count no servers.
+ */
 export const PINS_KNOWN = `{ srv_is_up(${PINS_BACKEND}/${PINS_KNOWN_SERVER}) }`;
 
-/** The action of a request that waits until the pins are known, or for too long. */
+/** The action that holds a request until the stick tables are synced or it times out. */
 export const WAIT_FOR_PINS = 'lua.wait-for-pins';
 
-/** File name of the script, beside the configuration. */
+/** The script's file name, next to the configuration. */
 export const PINS_SCRIPT_FILE = 'wait-for-pins.lua';
 
 /**
- * How long a request waits at most; ms. HAProxy gives up learning by itself after 5 s without a teacher, so
- * a request gets 503 only when a lesson takes longer than this.
+ * The longest that a request waits, in ms. HAProxy stops waiting for a peer after 5 s, so a request only gets 503 if an
+ * actual sync takes longer than this.
  */
 const PATIENCE = 6_000;
-/** Between two looks; ms. */
+/** The polling interval, in ms. */
 const POLL = 10;
 
-/** For the section `global`, after nothing that it depends on. */
+/** Returns lines for the `global` section. Their position in it does not matter. */
 export function pinsScriptLines(runtimeSocket: string): string[] {
   return [`  setenv ${SOCKET_VARIABLE} ${quoted(runtimeSocket)}`, `  lua-load ${PINS_SCRIPT_FILE}`];
 }
 
-/** The backend that tells whether the pins are known. */
+/** Returns the backend with the synced flag. */
 export function pinsSection(): string[] {
   return [`backend ${PINS_BACKEND}`, `  server ${PINS_KNOWN_SERVER} 127.0.0.1:1 disabled`, ''];
 }
 
 /**
- * The script, for the Lua 5.3 that HAProxy has. The bits of a peers section's flags say that learning from
- * the worker before this one (1) and from other routers (2) is over; without others the first is enough. At
- * a reload the socket may still be answered by the worker before this one, so the answer tells the pid. A worker
- * that is told to stop before it knows the pins will never: its users are passed on to the next one.
+ * The script, for HAProxy's Lua 5.3. The flags of a peers section show that the sync from the previous worker (bit 1)
+ * and from remote peers (bit 2) is finished; without remote peers the first is enough. During a reload the previous
+ * worker may still answer on the socket, so the script checks the pid. A worker that is stopped before it has synced
+ * never will, and forwards its requests to the next one.
  */
 export const PINS_SCRIPT = `-- Holds users without a pin back until this worker knows the pins.
 local runtime = os.getenv("${SOCKET_VARIABLE}")

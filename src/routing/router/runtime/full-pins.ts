@@ -1,9 +1,9 @@
-/** Tells before users are forgotten: a stick table that is full drops those who have asked for nothing for the longest time. */
+/** Warns before sticky sessions are evicted. A full stick table drops the entries that have been idle the longest. */
 
-/** From this share of its size on a table is nearly full. */
+/** The fill ratio from which a table counts as nearly full. */
 const NEARLY = 0.9;
 
-/** What to know of the services that have nearly as many users as the router can pin, from `show table`. */
+/** Returns a warning about the services whose stick tables are nearly full, from the output of `show table`. */
 export function fullPins(tables: string): string | undefined {
   const found = [...tables.matchAll(/^# table: (\S+), .*\bsize:(\d+), used:(\d+)/gm)];
   const full = found.filter(([, , size, used]) => Number(used) >= Number(size) * NEARLY);

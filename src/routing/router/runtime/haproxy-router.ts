@@ -1,7 +1,6 @@
 /**
- * The running router, seen and changed over its runtime socket. Every change is idempotent: done again,
- * it finds things as they are to be. Servers added here vanish at a reload unless the configuration
- * file has them too: write the file first.
+ * Observes and changes a running HAProxy through its runtime API. Every change is idempotent. Servers added here
+ * disappear at a reload unless the configuration file has them too, so write the file first.
  */
 import { OperationError } from '../../../base/errors.ts';
 import { pinKey, serverParameters } from '../config/haproxy-backend.ts';
@@ -31,26 +30,29 @@ import { TablePublisher } from './table-publisher.ts';
 import { PINS_BACKEND } from '../config/wait-for-pins.ts';
 
 export interface ObservedRouter {
-  /** Which configuration is in force. */
+  /** Identifies the active configuration. */
   readonly generation: string | undefined;
   readonly backends: Readonly<Record<string, ObservedBackend>>;
 }
 
 export interface ObservedBackend {
-  /** Epoch of the owner table in force; stateful services only. */
+  /** The epoch of a stateful service's active owner table. */
   readonly epoch?: number;
   readonly servers: readonly ObservedServer[];
 }
 
 export interface NewServer extends Omit<ServerSpec, 'state'> {
-  /** Users come to it by pin and table only. With hand-over any instance can take a request, so it is not. */
+  /**
+   * Whether users only reach it through the stick table and the map. It is false with handoff, where any instance can
+   * take a request.
+   */
   readonly stateful: boolean;
 }
 
-/** Backends that are no services. */
+/** The backends that are not services. */
 const OWN_BACKENDS: ReadonlySet<string> = new Set([NO_ROUTE_BACKEND, PINS_BACKEND, END_BACKEND]);
 
-/** What listens, with the figures of all protocols. */
+/** Requests the statistics of the frontends, for all protocols. */
 const FRONTENDS = 'show stat -1 1 -1';
 
 export class HaproxyRouter {
@@ -63,8 +65,8 @@ export class HaproxyRouter {
   }
 
   /**
-   * Epochs are read before requests are counted: a server without requests at an epoch that no longer
-   * names it will get none. @throws RouterUnreachable
+   * Epochs are read before requests are counted, so an idle server that the epoch no longer includes will stay idle.
+   * @throws RouterUnreachable
    */
   async observe(signal?: AbortSignal): Promise<ObservedRouter> {
     const [info = '', mapList = ''] = await this.#socket.askAll(['show info', 'show map'], signal);
@@ -81,15 +83,15 @@ export class HaproxyRouter {
     return { generation: infoField(info, 'description'), backends };
   }
 
-  /** Clients are told with their next answer to connect elsewhere; who does not is served as before. */
+  /** Tells clients with their next response to reconnect elsewhere. Those that stay are served as before. */
   async sendAway(signal?: AbortSignal): Promise<void> {
     await this.#socket.tell(END_COMMAND, signal);
   }
 
   /**
-   * `present`: connections of clients at the worker that takes new ones, idle ones too, by which somebody may ask without
-   * having heard that the router ends. Clients of HTTP/2 hear of it when HAProxy stops: without a request they do not
-   * count. `made`: how many there have been so far; a reload begins anew.
+   * Counts client connections on the current worker. `present` includes idle connections, over which a client may still
+   * send a request without knowing of the shutdown. Idle HTTP/2 connections are not counted, because those clients are
+   * notified when HAProxy stops. `made` is the total since the last reload.
    */
   async connections(signal?: AbortSignal): Promise<{ readonly present: number; readonly made: number }> {
     const [info = '', statistics = ''] = await this.#socket.askAll(['show info', FRONTENDS], signal);
@@ -98,14 +100,14 @@ export class HaproxyRouter {
     return { present: http2Requests === 0 ? Math.max(0, all - http2) : all, made };
   }
 
-  /** Epoch of the table in force of a stateful service; undefined when its map has none. */
+  /** Returns the active epoch of a stateful service, or undefined if its map has none. */
   async epoch(service: string, signal?: AbortSignal): Promise<number | undefined> {
     return this.#publisher.epoch(service, signal);
   }
 
   /**
-   * Adds a server and lets it take requests; one of that name gets the new address. Pins that it has
-   * stay: clear them when it is a new incarnation.
+   * Adds and enables a server, or updates the address of one with the same name. Its sticky sessions stay, so clear
+   * them if it is a new process.
    * @throws OperationError when the name is in use with another id
    */
   async addServer(service: string, server: NewServer, signal?: AbortSignal): Promise<void> {
@@ -124,28 +126,28 @@ export class HaproxyRouter {
     await this.readyServer(service, server.name, signal);
   }
 
-  /** No new requests for a stateless service's server; a stateful one's pinned users go on. */
+  /** Stops new requests to a stateless server. Sticky sessions on a stateful server continue. */
   async drainServer(service: string, name: string, signal?: AbortSignal): Promise<void> {
     await this.#socket.tell(`set server ${service}/${name} state drain`, signal);
   }
 
-  /** Lets a server take requests. A server that was only half added has no checks yet, so they are turned on. */
+  /** Enables a server. Its health checks are turned on too, because a partly added server has none yet. */
   async readyServer(service: string, name: string, signal?: AbortSignal): Promise<void> {
     await this.#socket.tell(`enable health ${service}/${name}`, signal);
     await this.#socket.tell(`set server ${service}/${name} state ready`, signal);
   }
 
   /**
-   * Takes a server out. Its users follow the table from their next request on, which must not name it
-   * any more; requests in flight get `graceMs` to finish and are cut then. An absent one is fine.
+   * Removes a server, if it exists. Its users follow the table from their next request, so the table must no longer
+   * include it. Requests in flight get `graceMs` to finish and are then aborted.
    */
   async removeServer(service: string, name: string, graceMs: number, signal?: AbortSignal): Promise<void> {
     await new ServerRemoval(this.#socket, { service, name }, signal).remove(graceMs);
   }
 
   /**
-   * Ends the requests in flight at a server. One that may be asked again is, and can be ended again. HAProxy 2.6 does not
-   * count those at the server that were asked for again, so they are looked for.
+   * Aborts the requests in flight on a server. A retryable request is retried, and may have to be aborted again.
+   * HAProxy 2.6 does not count retried requests for the server, so they are looked up among the streams.
    */
   async cutRequests(service: string, name: string, signal?: AbortSignal): Promise<void> {
     await new ServerRemoval(this.#socket, { service, name }, signal).cutRequests();
@@ -162,36 +164,38 @@ export class HaproxyRouter {
   }
 
   /**
-   * Whether a reload now would keep the pins. For five seconds after HAProxy was started (not reloaded)
-   * it would not: it still waits for somebody to learn pins from, and hands none over until then.
+   * Returns whether a reload now would preserve the stick tables. It would not for 5 s after a fresh start, while
+   * HAProxy waits for a peer to sync from and passes nothing on.
    */
   async pinsSurviveReload(signal?: AbortSignal): Promise<boolean> {
     return hasLearned(await this.#socket.ask('show peers', signal));
   }
 
-  /** What to know of services that have nearly as many users as can be pinned; undefined without any. */
+  /** Returns a warning if any stick table is nearly full. */
   async fullPins(signal?: AbortSignal): Promise<string | undefined> {
     return fullPins(await this.#socket.ask('show table', signal));
   }
 
-  /** The instance that a user is pinned to. */
+  /** Returns the instance that a user's sticky session points to. */
   async pinOf(service: string, key: string, signal?: AbortSignal): Promise<string | undefined> {
     const command = `show table ${token(service, 'service')} key ${pinKey(key)}`;
     return pinnedServer(await this.#socket.ask(command, signal));
   }
 
   /**
-   * Puts a table in force. Nothing happens when its epoch is in force already. A router is told by one process
-   * at a time: of two at the very same moment the older might win.
-   * @throws OperationError when a newer one is: whoever made this table has to start from that one
+   * Activates a table, unless its epoch is already active. Only one process at a time may update a router, because the
+   * older of two simultaneous tables could win.
+   * @throws OperationError when a newer table is active, from which the caller must then start
    */
   async publishTable(table: OwnerTable, signal?: AbortSignal): Promise<void> {
     await this.#publisher.publish(table, signal);
   }
 
   /**
-   * New connections get this certificate from now on; those there are go on. Nothing happens when it is in force already.
-   * @param pem with the private key @throws CommandRefused, and the one before stays in force
+   * Uses this certificate for new connections. Existing connections continue, and setting the active certificate again
+   * is harmless.
+   * @param pem the chain and the private key
+   * @throws CommandRefused, in which case the previous certificate stays active
    */
   async setCertificate(pem: string, signal?: AbortSignal): Promise<void> {
     const steps = [

@@ -1,18 +1,18 @@
-/** The users that a running router keeps at a server. */
+/** Counts and clears the sticky sessions on one server of a running router. */
 import { isHeld } from '../config/ended-sessions.ts';
 import { token } from '../config/haproxy-words.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 
-/** One server, by the service and its number in the configuration. */
+/** A server, by its service and its numeric id. */
 export interface PinnedPlace {
   readonly service: string;
   readonly serverId: number;
 }
 
 /**
- * Frees the users pinned to a server: from their next request on they follow the table. A request in
- * flight at that moment pins its user again when it is answered.
- * @returns false for a stateless service, which has no pins to clear
+ * Clears a server's sticky sessions, so that its users follow the table from their next request. A request in flight
+ * recreates its user's entry when the response arrives.
+ * @returns false for a stateless service, which has no stick table
  */
 export async function clearPins(
   socket: RuntimeSocket,
@@ -25,7 +25,9 @@ export async function clearPins(
   return reply === '';
 }
 
-/** How many users are pinned to a server, without those whose session has ended; 0 for a stateless service. */
+/**
+ * Returns the number of sticky sessions on a server, without those that have ended. It is 0 for a stateless service.
+ */
 export async function countPins(
   socket: RuntimeSocket,
   { service, serverId }: PinnedPlace,

@@ -1,13 +1,16 @@
-/** The servers of a running router that stand for instances. */
+/** Lists the servers of a running router that represent instances. */
 import { OperationError } from '../../../base/errors.ts';
 import { NEXT_WORKER } from '../config/haproxy-backend.ts';
 import { observedServers, type ObservedServer } from './runtime-replies.ts';
 import type { RuntimeSocket } from './runtime-socket.ts';
 
-/** All servers and backends with what they do now (columns of chapter 9.1 of the management guide). */
+/**
+ * The commands that list all servers and backends with their statistics (columns in chapter 9.1 of the management
+ * guide).
+ */
 export const SERVER_QUESTIONS = ['show servers state', 'show stat -1 6 -1'];
 
-/** By service. @param replies to `SERVER_QUESTIONS` */
+/** Groups the servers by service. Its argument is the replies to `SERVER_COMMANDS`. */
 export function serversByService([states = '', statistics = '']: readonly string[]): ReadonlyMap<
   string,
   ObservedServer[]

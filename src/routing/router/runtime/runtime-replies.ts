@@ -1,43 +1,46 @@
 /**
- * What HAProxy's answers on the runtime socket mean. Formats: HAProxy management guide, chapters 9.1
- * (CSV) and 9.3; columns are found by name, so later versions may add some.
+ * Parses the replies of HAProxy's runtime API. The formats are in chapters 9.1 (CSV) and 9.3 of the management guide.
+ * Columns are found by name, so later versions may add more.
  */
 import { isHeld } from '../config/ended-sessions.ts';
 import { PINS_KNOWN_SERVER } from '../config/wait-for-pins.ts';
 
 /** A server as the running router sees it. */
 export interface ObservedServer {
-  /** Instance id. */
+  /** The instance id. */
   readonly name: string;
   readonly id: number;
   readonly address: string;
   readonly port: number;
-  /** The router's checks find it usable and it is not in maintenance. */
+  /** Whether it passes the health checks and is not in maintenance. */
   readonly up: boolean;
   readonly admin: 'ready' | 'drain' | 'maint';
-  /** Requests in flight. */
+  /** The number of requests in flight. */
   readonly currentSessions: number;
-  /** Requests since this router began. */
+  /** The number of requests since this router started. */
   readonly allSessions: number;
 }
 
 type Row = Readonly<Record<string, string>>;
 
 /**
- * Bits of `srv_admin_state`: whatever puts a server into maintenance, and into draining. 0x04 only
- * remembers that the file had it disabled.
+ * The bits of `srv_admin_state` that mean maintenance and drain. 0x04 only records that the configuration had the
+ * server disabled.
  */
 const MAINTENANCE_BITS = 0x01 | 0x02 | 0x20 | 0x40;
 const DRAIN_BITS = 0x08 | 0x10;
 const STOPPED = '0';
 
-/** A field of `show info`. */
+/** Returns a field of `show info`. */
 export function infoField(reply: string, field: string): string | undefined {
   const line = reply.split('\n').find((line) => line.startsWith(`${field}: `));
   return line?.slice(field.length + 2);
 }
 
-/** Servers by backend, from `show servers state` and `show stat`; backends without servers have an empty list. */
+/**
+ * Returns the servers of each backend, from `show servers state` and `show stat`. A backend without servers has an
+ * empty list.
+ */
 export function observedServers(states: string, statistics: string): ReadonlyMap<string, ObservedServer[]> {
   const servers = new Map<string, ObservedServer[]>();
   const sessions = new Map<string, Row>();
@@ -73,7 +76,7 @@ function column(row: Row, name: string): string {
   return row[name] ?? '';
 }
 
-/** The lines after the one that names the columns, which begins with `# `. */
+/** Parses the rows after the header line, which starts with `# `. */
 function table(reply: string, separator: string): Row[] {
   const lines = reply.split('\n');
   const header = lines.findIndex((line) => line.startsWith('# '));
@@ -87,51 +90,53 @@ function table(reply: string, separator: string): Row[] {
     });
 }
 
-/** Names of the maps in `show map`. */
+/** Returns the map names from `show map`. */
 export function mapNames(reply: string): string[] {
   return [...reply.matchAll(/^-?\d+ \((.+?)\) pattern loaded/gm)].map((match) => match[1] ?? '');
 }
 
-/** The value in the answer to `get map`; undefined when the map has no such key. */
+/** Returns the value from `get map`, or undefined if the key is not in the map. */
 export function mapValue(reply: string): string | undefined {
   return /found=yes.*?value="([^"]*)"/.exec(reply)?.[1];
 }
 
-/** The version that `prepare map` has opened. */
+/** Returns the version that `prepare map` has created. */
 export function preparedVersion(reply: string): string | undefined {
   return /New version created: (\d+)/.exec(reply)?.[1];
 }
 
-/** The server that an entry of a stick table names; undefined also when the pin has ended. */
+/** Returns the server of a stick-table entry, or undefined if there is no entry or its session has ended. */
 export function pinnedServer(reply: string): string | undefined {
   if (!reply.split('\n').some(isHeld)) return undefined;
   return /\bserver_key=(\S+)/.exec(reply)?.[1];
 }
 
-/** Whether `show servers state` of the backend that tells about pins says that they are known. */
+/** Returns whether the synced flag is set, from `show servers state` of its backend. */
 export function arePinsKnown(states: string): boolean {
   return table(states, ' ').some(
     (row) => column(row, 'srv_name') === PINS_KNOWN_SERVER && observedServer(row, {}).up,
   );
 }
 
-/** Bits of a peers section's flags: done with learning from the local peer, and from remote ones. */
+/**
+ * The bits of a peers section's flags that mean that the sync from the local peer and from remote peers is finished.
+ */
 const LEARNED_BITS = 0x1 | 0x2;
 
-/** Whether `show peers` tells of a section that is done with learning; true without any section. */
+/** Returns whether `show peers` reports a finished sync. It is true if there is no peers section. */
 export function hasLearned(reply: string): boolean {
   const flags = /\bid=\S+ disabled=\d+ flags=(0x[\da-f]+)/.exec(reply)?.[1];
   return flags === undefined || (Number(flags) & LEARNED_BITS) === LEARNED_BITS;
 }
 
-/** Another router, as the configuration in force names it. */
+/** A peer in the active configuration. */
 export interface ConfiguredPeer {
   readonly name: string;
-  /** Host and port as HAProxy prints them. */
+  /** The host and port as HAProxy prints them. */
   readonly address: string;
 }
 
-/** The remote peers in `show peers`. */
+/** Returns the remote peers from `show peers`. */
 export function configuredPeers(reply: string): ConfiguredPeer[] {
   return [...reply.matchAll(/ id=(\S+)\(remote,\w+\) addr=(\S+)/g)].map((match) => ({
     name: match[1] ?? '',
@@ -139,17 +144,17 @@ export function configuredPeers(reply: string): ConfiguredPeer[] {
   }));
 }
 
-/** The numeric ids of the servers that the entries of a stick table name. */
+/** Returns the server ids that a stick table's entries point to. */
 export function pinnedIds(reply: string): Set<number> {
   return new Set([...reply.matchAll(/\bserver_id=(\d+)/g)].map((match) => Number(match[1])));
 }
 
-/** The ids in the answer to `show acl` for a list of them; 0, which stands for no server, left out. */
+/** Returns the server ids from `show acl`, without 0, which stands for no server. */
 export function listedIds(reply: string): Set<number> {
   return new Set([...reply.matchAll(/^0x[\da-f]+ ([1-9]\d*)$/gm)].map((match) => Number(match[1])));
 }
 
-/** The streams that have a request at a server, from `show sess`, by the names that `shutdown session` knows them by. */
+/** Returns the streams with a request on a server, from `show sess`, as the ids that `shutdown session` takes. */
 export function streamsAt(reply: string, service: string, server: string): string[] {
   const rows = reply.split('\n').map((line) => line.split(' '));
   const at = rows.filter((words) => words.includes(`be=${service}`) && words.includes(`srv=${server}`));
@@ -157,17 +162,17 @@ export function streamsAt(reply: string, service: string, server: string): strin
 }
 
 export interface ClientConnections {
-  /** Open ones of HTTP/2. */
+  /** The number of open HTTP/2 connections. */
   readonly http2: number;
-  /** Requests of HTTP/2 that are under way. */
+  /** The number of HTTP/2 requests in flight. */
   readonly http2Requests: number;
-  /** All that were ever made to this worker. */
+  /** The total number of connections to this worker. */
   readonly made: number;
 }
 
 /**
- * The connections of clients, from the statistics of frontends. HAProxy 2.6 counts open streams of clients, too, under
- * a name that speaks of backends.
+ * Parses the client connections from the frontend statistics. HAProxy 2.6 also counts clients' open streams under
+ * `h2_backend_open_streams`.
  */
 export function clientConnections(statistics: string): ClientConnections {
   const [head = '', ...rows] = statistics.split('\n');

@@ -1,18 +1,18 @@
 /**
- * A client of HAProxy's runtime socket: one connection a command, as the protocol has it when it is not
- * interactive. The answer is everything until HAProxy closes; a complete one ends with a line break.
+ * A client for HAProxy's runtime socket in non-interactive mode, which uses one connection for each command. The reply
+ * is everything until HAProxy closes the connection, and a complete reply ends with a line break.
  */
 import { createConnection } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { OperationError } from '../../../base/errors.ts';
 
-/** How long HAProxy may stay silent within one command. */
+/** The inactivity timeout within one command. */
 const SILENCE_TIMEOUT_MS = 5_000;
 
-/** Nobody answered: the router is down, starting, or hung. Another try later may work. */
+/** HAProxy did not respond, because it is down, starting or hung. A retry may succeed. */
 export class RouterUnreachable extends OperationError {}
 
-/** HAProxy answered that it does not do this; `reply` has its words. */
+/** HAProxy rejected a command. `reply` has its message. */
 export class CommandRefused extends OperationError {
   readonly reply: string;
   constructor(command: string, reply: string) {
@@ -29,8 +29,8 @@ export class RuntimeSocket {
   }
 
   /**
-   * The answer to a command, without the white space around it. Commands may be joined by `;`. HAProxy
-   * marks no answer as an error: see `tell` for commands that answer nothing when they work.
+   * Sends a command and returns the trimmed reply. Commands may be joined with `;`. HAProxy does not mark errors, so
+   * use `tell` for commands that are silent on success.
    * @throws RouterUnreachable
    */
   async ask(command: string, signal?: AbortSignal): Promise<string> {
@@ -40,8 +40,9 @@ export class RuntimeSocket {
   }
 
   /**
-   * The answers to several commands over one connection, each of which answers something and has no empty
-   * line inside its answer: HAProxy puts one after each. @throws RouterUnreachable, CommandRefused
+   * Sends several commands over one connection. Each must have a non-empty reply without empty lines, because HAProxy
+   * separates replies with one.
+   * @throws RouterUnreachable, CommandRefused
    */
   async askAll(commands: readonly string[], signal?: AbortSignal): Promise<string[]> {
     const reply = await this.ask(commands.join('; '), signal);
@@ -50,13 +51,19 @@ export class RuntimeSocket {
     return replies;
   }
 
-  /** Sends a command that says nothing when it has worked. @throws CommandRefused, RouterUnreachable */
+  /**
+   * Sends a command that is silent on success.
+   * @throws CommandRefused, RouterUnreachable
+   */
   async tell(command: string, signal?: AbortSignal): Promise<void> {
     const reply = await this.ask(command, signal);
     if (reply !== '') throw new CommandRefused(command, reply);
   }
 
-  /** The answer in pieces, for those that may be long. @throws RouterUnreachable */
+  /**
+   * Streams a reply that may be long.
+   * @throws RouterUnreachable
+   */
   async *parts(command: string, signal?: AbortSignal): AsyncGenerator<string> {
     signal?.throwIfAborted();
     const socket = createConnection(this.#path).setEncoding('utf8');

@@ -1,11 +1,11 @@
-/** Takes servers out of a running router, so that no user is left behind and no request is cut that could end. */
+/** Removes a server from a running router without stranding a user or aborting a request that could finish. */
 import { sleepOrThrow } from '../../../base/sleep.ts';
 import { clearPins, countPins } from './running-pins.ts';
 import { findServer } from './running-servers.ts';
 import { streamsAt, type ObservedServer } from './runtime-replies.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 
-/** How long HAProxy may need to let go of a server without requests. */
+/** How long HAProxy may take to release an idle server. */
 const LET_GO_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;
 
@@ -47,11 +47,11 @@ export class ServerRemoval {
     const { service, name } = this.#leaving;
     await this.#socket.tell(`shutdown sessions server ${this.#at}`, this.#signal);
     const streams = streamsAt(await this.#socket.ask('show sess', this.#signal), service, name);
-    // One that has ended meanwhile is refused, which is as good.
+    // HAProxy rejects this for a stream that has already ended, which is fine.
     for (const stream of streams) await this.#socket.ask(`shutdown session ${stream}`, this.#signal);
   }
 
-  /** Pins are counted after the requests: none in flight means that none will pin its user again. */
+  /** Entries are counted after requests, because with no request in flight none can recreate an entry. */
   async #hasLetUsersGo(server: ObservedServer): Promise<boolean> {
     if (!(await this.#clearPins(server))) return true;
     const place = { service: this.#leaving.service, serverId: server.id };
@@ -80,8 +80,8 @@ export class ServerRemoval {
   }
 
   /**
-   * HAProxy deletes no server that it keeps idle connections to, and keeps them for many seconds. It
-   * drops them when the address changes; a server in maintenance gets no request at the other one.
+   * HAProxy does not delete a server while it has idle connections to it, and it keeps those for many seconds. Changing
+   * the address drops them, and a server in maintenance gets no request at the new address.
    */
   async #dropIdleConnections(): Promise<void> {
     const server = await this.#server();
@@ -94,7 +94,7 @@ export class ServerRemoval {
     return findServer(this.#socket, this.#leaving, this.#signal);
   }
 
-  /** Asks again until the answer is yes; false when it is time to give up. */
+  /** Polls until `isSo` returns true. Returns false once `giveUp` is aborted. */
   async #until(giveUp: AbortSignal, isSo: () => Promise<boolean>): Promise<boolean> {
     while (!(await isSo())) {
       if (giveUp.aborted) return false;

@@ -1,8 +1,8 @@
 /**
- * The pins that routers share: stick tables that HAProxy keeps equal over its peers protocol. An entry
- * travels with the instance's name and numeric id. That one was cleared does not travel: a pin to an
- * instance that has gone, cleared here, comes back when another router that still has it serves its user.
- * So each router also has a list of instances whose pins no longer count, whoever teaches them.
+ * The stick tables that routers share through HAProxy's peers protocol. An entry is replicated with its instance's name
+ * and numeric id, but a deletion is not. So an entry for a removed instance comes back when another router that still
+ * has it serves that user. Each router therefore also keeps a list of servers whose entries are ignored, wherever they
+ * come from.
  */
 import { token } from '../config/haproxy-words.ts';
 import { RELEASED_TABLE, releasedCommand, releasedIds } from '../config/released-instances.ts';
@@ -19,7 +19,7 @@ import { clearPins } from './running-pins.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 import { PINS_BACKEND, PINS_KNOWN_COMMAND } from '../config/wait-for-pins.ts';
 
-/** Ids between two others, both excluded. */
+/** A range of ids, with both bounds exclusive. */
 export interface IdRange {
   readonly above: number;
   readonly below: number;
@@ -34,62 +34,65 @@ export class SharedPins {
     this.#socket = socket;
   }
 
-  /** The other routers in the configuration in force, and whether all that they know has been learned. */
+  /** Returns the peers in the active configuration, and whether the sync from them is finished. */
   async peers(signal?: AbortSignal): Promise<{ peers: ConfiguredPeer[]; learned: boolean }> {
     const reply = await this.#socket.ask('show peers', signal);
     return { peers: configuredPeers(reply), learned: hasLearned(reply) };
   }
 
   /**
-   * Whether all pins that can be learned have been, and how many users are pinned. It is asked of one worker,
-   * in this order: none is the truth when they are known.
+   * Returns whether the stick tables are synced, and the number of entries. Both come from one worker and in this
+   * order, so a count of 0 is reliable if they are synced.
    */
   async lesson(signal?: AbortSignal): Promise<{ known: boolean; pins: number }> {
     const reply = await this.#socket.ask(`show servers state ${PINS_BACKEND}; show table`, signal);
     const [states = '', tables = ''] = reply.split(/\n{2,}/);
-    // Without services with sessions there is nothing to know.
+    // Without sticky sessions there is nothing to sync.
     const known = states.startsWith("Can't find backend") || arePinsKnown(states);
     return { known, pins: pinsIn(tables) };
   }
 
-  /** There is nothing to learn, so users without a pin need not wait until HAProxy finds that out. */
+  /** Sets the synced flag when there is nothing to sync, so that new users need not wait for HAProxy's timeout. */
   async declareKnown(signal?: AbortSignal): Promise<void> {
     const reply = await this.#socket.ask(PINS_KNOWN_COMMAND, signal);
-    // Where nobody is pinned there is no such server.
+    // The backend does not exist if no service has sticky sessions.
     if (reply !== '' && reply !== 'No such backend.') throw new CommandRefused(PINS_KNOWN_COMMAND, reply);
   }
 
-  /** How many users are pinned, of all services together. */
+  /** Returns the number of stick-table entries of all services. */
   async count(signal?: AbortSignal): Promise<number> {
     return pinsIn(await this.#socket.ask('show table', signal));
   }
 
-  /** Ids of a service's servers whose pins do not count. */
+  /** Returns the ids of a service's servers whose entries are ignored. */
   async freed(service: string, signal?: AbortSignal): Promise<ReadonlySet<number>> {
     return listedIds(await this.#socket.ask(`show acl ${freedFile(service)}`, signal));
   }
 
-  /** From now on users pinned to these servers go to the owner that the table names, and are pinned there. */
+  /** Ignores the entries for these servers. Their users go to the owner in the table and get a sticky session there. */
   async free(service: string, ids: readonly number[], signal?: AbortSignal): Promise<void> {
     for (const id of ids) await this.#socket.tell(`add acl ${freedFile(service)} ${id}`, signal);
   }
 
-  /** Pins to these servers count again. */
+  /** Stops ignoring the entries for these servers. */
   async hold(service: string, ids: readonly number[], signal?: AbortSignal): Promise<void> {
     for (const id of ids) await this.#socket.tell(`del acl ${freedFile(service)} ${id}`, signal);
   }
 
-  /** Ids of servers whose users some router has let go, of all services together. */
+  /** Returns the ids of the servers, of any service, whose users some router has released. */
   async released(signal?: AbortSignal): Promise<ReadonlySet<number>> {
     return releasedIds(await this.#socket.ask(`show table ${RELEASED_TABLE}`, signal));
   }
 
-  /** Tells every router that the users of these servers have been let go. */
+  /** Tells all routers that the users of these servers have been released. */
   async announce(ids: readonly number[], signal?: AbortSignal): Promise<void> {
     for (const id of ids) await this.#socket.tell(releasedCommand(id), signal);
   }
 
-  /** Ids that users are pinned to although none of `known` has them. One look through the table a range. */
+  /**
+   * Returns the ids that entries point to but that are not in `known`. It scans the table once for each gap between
+   * known ids.
+   */
   async strays(service: string, known: readonly number[], signal?: AbortSignal): Promise<Set<number>> {
     const strays = new Set<number>();
     for (const { above, below } of rangesBetween(known)) {
@@ -100,19 +103,19 @@ export class SharedPins {
     return strays;
   }
 
-  /** Frees the users pinned to an id. */
+  /** Deletes the entries for a server id. */
   async clear(service: string, id: number, signal?: AbortSignal): Promise<void> {
     await clearPins(this.#socket, { service, serverId: id }, signal);
   }
 }
 
-/** Entries of all stick tables, from `show table`. */
+/** Returns the total number of entries from `show table`. */
 function pinsIn(tables: string): number {
   const used = [...tables.matchAll(/^# table: .*\bused:(\d+)/gm)].map((match) => Number(match[1]));
   return used.reduce((sum, number) => sum + number, 0);
 }
 
-/** The ranges that together have every id but the known ones. */
+/** Returns the ranges that cover every id except the known ones. */
 export function rangesBetween(known: readonly number[]): IdRange[] {
   const borders = [0, ...[...new Set(known)].toSorted((a, b) => a - b), LARGEST_ID];
   return borders

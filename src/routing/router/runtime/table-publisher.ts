@@ -1,9 +1,9 @@
 /**
- * Puts owner tables in force in a running HAProxy. What is in force is a map of all slots, and a small map of what
- * has changed since. Few changes are sent as such a small map; many, or changes to a map that is not
- * known here, as a whole. Both are swapped at once, so what breaks off before that shows nowhere.
+ * Activates owner tables in a running HAProxy. The active table consists of a base map of all slots and a small delta
+ * map. A small change is sent as a new delta map. A large one, or a change to an unknown base, is sent as a new base
+ * map. Each map is swapped atomically, so an interrupted update has no effect.
  *
- * Whatever is between the two swaps of a whole table is told as the older epoch, and done again.
+ * Between the two swaps of a full update the older epoch is reported, so an update that stops there is repeated.
  */
 import { OperationError } from '../../../base/errors.ts';
 import type { OwnerTable } from '../../owner-table.ts';
@@ -18,37 +18,33 @@ import {
 import { mapValue, preparedVersion } from './runtime-replies.ts';
 import { CommandRefused, type RuntimeSocket } from './runtime-socket.ts';
 
-/** Commands with their payload must fit HAProxy's buffer of 16 KiB. */
+/** A command and its payload must fit into HAProxy's 16 KiB buffer. */
 const PAYLOAD_BYTES = 12_000;
-/** Changes are sent anew with each change after them: up to so many entries that costs next to nothing. */
+/** The whole delta is resent with every later change, which is nearly free up to this many entries. */
 const FEW = 4_096;
 
-/** The epochs that HAProxy's two maps name. */
+/** The epochs in HAProxy's two maps. */
 interface InForce {
-  /** Of the map of all slots. */
+  /** The epoch of the base map. */
   readonly base: number;
   readonly epoch: number;
 }
 
 export class TablePublisher {
   readonly #socket: RuntimeSocket;
-  /** Per service the table that HAProxy's map of all slots was made from, and the last one published. */
+  /** For each service, the table that HAProxy's base map was made from, and the last published table. */
   readonly #known = new Map<string, { readonly base: OwnerTable; readonly last: OwnerTable }>();
 
   constructor(socket: RuntimeSocket) {
     this.#socket = socket;
   }
 
-  /** Epoch of the table in force of a stateful service; undefined when its map has none. */
+  /** Returns the active epoch of a stateful service, or undefined if its map has none. */
   async epoch(service: string, signal?: AbortSignal): Promise<number | undefined> {
     return (await this.#inForce(service, signal))?.epoch;
   }
 
-  /**
-   * Puts a table in force. Nothing happens when its epoch is in force already. A router is told by one process
-   * at a time: of two at the very same moment the older might win.
-   * @throws OperationError when a newer one is: whoever made this table has to start from that one
-   */
+  /** See `HaproxyRouter.publishTable`. */
   async publish(table: OwnerTable, signal?: AbortSignal): Promise<void> {
     const inForce = await this.#inForce(table.service, signal);
     if (!isNewer(table, inForce)) return;
@@ -59,7 +55,7 @@ export class TablePublisher {
       await this.#swap(changesFile(table.service), changes, table, signal);
     } else {
       await this.#swap(mapFile(table.service), whole, table, signal);
-      // Not needed in a HAProxy that had no changes yet.
+      // This is unnecessary if HAProxy had no delta yet.
       if (isNewer(table, await this.#inForce(table.service, signal)))
         await this.#swap(changesFile(table.service), changesMap(table, table), table, signal);
     }
@@ -69,7 +65,10 @@ export class TablePublisher {
     });
   }
 
-  /** The map of changes, if it is worth it: when they are few, or mostly new ones, since earlier ones are sent with them. */
+  /**
+   * Returns the delta map if it is worth sending: when it is small, or mostly new, since earlier changes are resent
+   * with it.
+   */
   #changes(base: OwnerTable, table: OwnerTable, whole: string): string | undefined {
     const changes = changesMap(base, table);
     const count = entriesIn(changes);
@@ -79,21 +78,23 @@ export class TablePublisher {
     return count <= 2 * entriesIn(changesMap(last, table)) ? changes : undefined;
   }
 
-  /** The table that HAProxy's map of all slots was made from: a HAProxy that was started has the last one. */
+  /**
+   * Returns the table that HAProxy's base map was made from. A restarted HAProxy has loaded the last table as its base.
+   */
   #base(service: string, inForce: InForce | undefined): OwnerTable | undefined {
     const known = this.#known.get(service);
     return [known?.base, known?.last].find((table) => table !== undefined && table.epoch === inForce?.base);
   }
 
-  /** Replaces all entries of a map at once. */
+  /** Replaces all entries of a map atomically. */
   async #swap(map: string, text: string, table: OwnerTable, signal: AbortSignal | undefined): Promise<void> {
     const prepared = await this.#socket.ask(`prepare map ${map}`, signal);
     const version = preparedVersion(prepared);
     if (version === undefined) throw new CommandRefused(`prepare map ${map}`, prepared);
     for (const payload of payloads(text))
       await this.#socket.tell(`add map @${version} ${map} <<\n${payload}`, signal);
-    // Whoever was overtaken since its `prepare`, even when frozen between these two lines, is refused
-    // by HAProxy: it commits no version older than the one in force.
+    // If another writer has committed since our `prepare`, even between these two lines, HAProxy rejects the commit,
+    // because it never commits a version older than the active one.
     if (isNewer(table, await this.#inForce(table.service, signal)))
       await this.#socket.tell(`commit map @${version} ${map}`, signal);
   }
@@ -106,7 +107,7 @@ export class TablePublisher {
   }
 }
 
-/** @throws OperationError when it is older */
+/** @throws OperationError when the table is older than the active one */
 function isNewer({ service, epoch }: OwnerTable, inForce: InForce | undefined): boolean {
   const present = inForce?.epoch ?? 0;
   if (present <= epoch) return present < epoch;
@@ -119,7 +120,10 @@ function entriesIn(map: string): number {
   return map.split('\n').length - 1;
 }
 
-/** Cuts a map into payloads of whole lines, each ending with the empty line that ends a payload. */
+/**
+ * Splits a map into payloads of whole lines. The line break that the socket adds to each forms the empty line that ends
+ * a payload.
+ */
 function payloads(map: string): string[] {
   const found: string[] = [];
   for (let start = 0; start < map.length;) {
