@@ -1,10 +1,10 @@
 import { StringDecoder } from 'node:string_decoder';
 import { OperationError } from '../base/errors.ts';
 
-/** Longer than any object that etcd can hold; in characters. */
+/** The longest line, in characters. It is longer than any object that etcd can hold. */
 const LONGEST_LINE = 16 * 1024 * 1024;
 
-/** The lines of a UTF-8 stream, however it is cut into pieces; empty ones and an unfinished last one are left out. */
+/** Splits a UTF-8 stream into lines, however it is chunked. Empty lines and an unterminated last line are dropped. */
 export async function* lines(chunks: AsyncIterable<Buffer>): AsyncGenerator<string, void> {
   const decoder = new StringDecoder('utf8');
   let pieces: string[] = [];

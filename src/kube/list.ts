@@ -1,28 +1,28 @@
-/** Reading a whole collection in pages, all as of one version of the cluster. */
+/** Reads a whole collection in pages, as one consistent snapshot. */
 import { KubeUnreachable, parseObject, refusal } from './kube-error.ts';
 import { collectionPath, type KubeObject, type ResourceType } from './kube-object.ts';
 import { withoutManagedFields } from './managed-fields.ts';
 import type { RawResponse } from './transport.ts';
 
-/** Which objects of a type. */
+/** Selects objects of a type. */
 export interface Selector {
-  /** Absent: those of all namespaces. */
+  /** By default all namespaces are listed. */
   readonly namespace?: string | undefined;
   /** @example 'app.kubernetes.io/part-of=shop' */
   readonly labelSelector?: string | undefined;
   /** @example 'metadata.name=shop' */
   readonly fieldSelector?: string | undefined;
-  /** The manager whose applied fields are told with each object; see managed-fields.ts. */
+  /** The field manager whose applied fields are kept on each object; see managed-fields.ts. */
   readonly appliedBy?: string | undefined;
 }
 
 export interface KubeList<T> {
   readonly items: T[];
-  /** From here on a watch tells what changes. */
+  /** The version from which a watch can continue. */
   readonly resourceVersion: string;
 }
 
-/** Objects in one answer. */
+/** The number of objects in a page. */
 const PAGE = 500;
 
 interface Page {
@@ -30,7 +30,7 @@ interface Page {
   readonly items: readonly KubeObject[] | null;
 }
 
-/** Path and query of a collection. */
+/** Returns the path and query for a selection. */
 export function selectionPath(
   type: ResourceType,
   { namespace, labelSelector, fieldSelector }: Selector,
@@ -43,8 +43,8 @@ export function selectionPath(
 }
 
 /**
- * Reads all pages by `fetch`, which takes a path. When the version of the first page is no longer kept
- * (410), it reads everything again, in one page.
+ * Reads all pages with `fetch`, which takes a path. If the first page's version expires (410), it reads everything
+ * again without pagination.
  */
 export async function readList<T extends KubeObject>(
   type: ResourceType,
@@ -62,7 +62,7 @@ export async function readList<T extends KubeObject>(
     }
     if (status >= 300) throw refusal(`list ${type.plural}`, status, body, type);
     const { metadata, items: some } = readPage(type, body);
-    // Items of the built-in lists carry neither apiVersion nor kind.
+    // The items of built-in lists have no apiVersion or kind.
     for (const item of some ?? []) {
       const object = { ...item, apiVersion: type.apiVersion, kind: type.kind } as T;
       items.push(withoutManagedFields(object, selector.appliedBy));

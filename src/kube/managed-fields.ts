@@ -1,10 +1,14 @@
 /**
- * Server-side apply's bookkeeping: who set which fields
- * (https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management). It is often longer than the object itself.
+ * Handles `managedFields`, in which server-side apply records who set each field
+ * (https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management). It is often larger than the
+ * object itself.
  */
 import type { KubeObject, ObjectMeta } from './kube-object.ts';
 
-/** Fields by their names (`f:spec`), items of lists by their keys (`k:{"name":"http"}`); an empty one is set with all that is in it. */
+/**
+ * A set of fields, with map entries by name (`f:spec`) and list items by key (`k:{"name":"http"}`). An empty node
+ * covers everything below it.
+ */
 export interface FieldTree {
   readonly [step: string]: FieldTree;
 }
@@ -18,7 +22,7 @@ interface Entry {
 
 type Managed = ObjectMeta & { readonly managedFields?: readonly Entry[] };
 
-/** @param appliedBy whose applied fields stay; nobody's without it */
+/** @param appliedBy the manager whose applied fields are kept; without it none are */
 export function withoutManagedFields<T extends KubeObject>(object: T, appliedBy?: string): T {
   if (!Object.hasOwn(object.metadata, 'managedFields')) return object;
   const { managedFields = [], ...metadata } = object.metadata as Managed;
@@ -30,8 +34,8 @@ export function withoutManagedFields<T extends KubeObject>(object: T, appliedBy?
 }
 
 /**
- * What was applied last and nobody else has changed since, of an object that was read with `appliedBy`. A value there that is
- * not the one that was applied was changed on its way into the cluster, by admission.
+ * Returns the fields that were last applied and that no other manager has changed since, for an object that was read
+ * with `appliedBy`. If such a field differs from the applied value, an admission controller changed it.
  */
 export function appliedFields({ metadata }: KubeObject): FieldTree | undefined {
   return (metadata as Managed).managedFields?.[0]?.fieldsV1;

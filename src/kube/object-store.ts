@@ -1,7 +1,7 @@
-/** The objects of an informer by key. Listeners hear of each change once, after it can be read. */
+/** An informer's objects by key. Listeners are notified once for each change, after it is visible. */
 import { keyOf, type KubeObject } from './kube-object.ts';
 
-/** Gets undefined for an object that is gone. */
+/** `object` is undefined if it was deleted. */
 export type ChangeListener<T> = (key: string, object: T | undefined) => void;
 
 export class ObjectStore<T extends KubeObject> {
@@ -9,7 +9,7 @@ export class ObjectStore<T extends KubeObject> {
   readonly #listeners = new Set<ChangeListener<T>>();
   readonly #onError: (error: unknown) => void;
 
-  /** `onError` gets what a listener throws. */
+  /** `onError` receives errors that a listener throws. */
   constructor(onError: (error: unknown) => void) {
     this.#onError = onError;
   }
@@ -61,7 +61,7 @@ export class ObjectStore<T extends KubeObject> {
   }
 }
 
-/** An object that was deleted and made again has another UID, and always another version. */
+/** Comparing versions is enough, because a recreated object always has a new version too. */
 function differs(one: KubeObject, other: KubeObject): boolean {
   return one.metadata.resourceVersion !== other.metadata.resourceVersion;
 }

@@ -1,4 +1,4 @@
-/** Waits `ms`. @throws the signal's reason, as soon as it is aborted */
+/** Waits `ms`. Unlike `sleepOrThrow`, it rejects with the signal's own reason, which callers of the client rely on. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const stop = (): void => {

@@ -1,5 +1,5 @@
 /**
- * Which proxy stands between here and an API server, by the variables that kubectl and most programs know
+ * Selects the proxy for an API server from the environment variables that kubectl and most other programs use
  * (https://pkg.go.dev/golang.org/x/net/http/httpproxy#Config). Pure.
  */
 import { BlockList, isIP } from 'node:net';
@@ -7,7 +7,10 @@ import { socketHost } from '../base/host-and-port.ts';
 import { UserError } from '../base/errors.ts';
 import type { Environment } from './connection.ts';
 
-/** @returns a URL; undefined when the server is reached directly. @throws UserError for a proxy of an unknown kind */
+/**
+ * @returns the proxy's URL, or undefined for a direct connection
+ * @throws UserError for an unsupported kind of proxy
+ */
 export function proxyFor(server: string, env: Environment): string | undefined {
   const url = new URL(server);
   const { protocol, port } = url;
@@ -21,16 +24,19 @@ export function proxyFor(server: string, env: Environment): string | undefined {
   return checkedProxy(proxy, name);
 }
 
-/** @param where what names it, for the message. @throws UserError when it is no proxy that is spoken to here */
+/**
+ * @param where the source of the setting, for the error message
+ * @throws UserError for an unsupported kind of proxy
+ */
 export function checkedProxy(proxy: string, where: string): string {
   const url = proxy.includes('://') ? proxy : `http://${proxy}`;
   const protocol = URL.parse(url)?.protocol;
   if (protocol === 'http:' || protocol === 'https:') return url;
-  // The URL can have a password.
+  // The URL is not quoted, because it can contain a password.
   throw new UserError(`${where} must be the URL of a proxy with http: or https:; others are not supported`);
 }
 
-/** In capitals first, as Go does; an empty one is none. */
+/** As in Go, the upper-case name wins and an empty value counts as unset. */
 function variable(env: Environment, name: string): string | undefined {
   return [env[name], env[name.toLowerCase()]].find((value) => value !== undefined && value !== '');
 }
@@ -44,7 +50,10 @@ interface Target {
   readonly port: string;
 }
 
-/** For one entry of NO_PROXY: `*`, an address, a network, a domain with what is below it, or `.domain` for that alone. */
+/**
+ * Returns a matcher for one NO_PROXY entry: `*`, an address, a network, a domain with its subdomains, or `.domain` for
+ * the subdomains only.
+ */
 function isSparedBy({ host, port }: Target): (entry: string) => boolean {
   return (text) => {
     const entry = text.trim().toLowerCase();

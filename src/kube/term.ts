@@ -1,7 +1,7 @@
 import { OperationError } from '../base/errors.ts';
 
 /**
- * The time for which a process leads, by its own monotonic clock; each renewal lengthens it. What is lost
+ * The period in which a process is the leader, by its own monotonic clock. Each renewal extends it, and a lost term
  * stays lost. All times are in ms of `performance.now()`.
  */
 export class Term {
@@ -11,23 +11,23 @@ export class Term {
   #until = 0;
   #lost = false;
 
-  /** @param since when the request that won it was begun */
+  /** @param since when the request that acquired the Lease was started */
   constructor(since: number, length: number) {
     this.#length = length;
     this.#lastUntil(since + length);
   }
 
-  /** Aborted when whoever works in this term has to stop. */
+  /** Aborted when the work of this term must stop. */
   get signal(): AbortSignal {
     return this.#stop.signal;
   }
 
-  /** When it ends unless it is renewed. */
+  /** When the term ends unless it is renewed. */
   get until(): number {
     return this.#until;
   }
 
-  /** Right at once also in a process that was frozen and whose timers have not run yet. */
+  /** This is accurate even in a process that was paused and whose timers have not fired yet. */
   isLost(): boolean {
     if (!this.#lost && performance.now() >= this.#until) this.lose();
     return this.#lost;
@@ -37,7 +37,7 @@ export class Term {
     return !this.isLost() && !this.signal.aborted;
   }
 
-  /** @param since when the renewal that worked was begun */
+  /** @param since when the successful renewal was started */
   renew(since: number): void {
     if (!this.isLost()) this.#lastUntil(since + this.#length);
   }
@@ -48,12 +48,12 @@ export class Term {
     this.stop(new OperationError('The lease is lost: another process leads now, or soon'));
   }
 
-  /** Those who work in it have to stop, though it may still be ours. */
+  /** Tells the work to stop, although the Lease may still be held. */
   stop(reason: unknown): void {
     this.#stop.abort(reason);
   }
 
-  /** No timer is left. */
+  /** Cancels the timer. */
   close(): void {
     clearTimeout(this.#timer);
   }

@@ -1,7 +1,7 @@
 /**
- * Requests to the API server, with the repetitions that are always right: a refused token is replaced once
- * (401); a read whose connection broke is done once more; a server that asks for patience (Retry-After) gets
- * it, a bounded number of times, as client-go does.
+ * Sends requests to the API server, with the retries that are always safe. A rejected token (401) is refreshed once, a
+ * read whose connection was reset is retried once, and Retry-After is honoured a limited number of times, as in
+ * client-go.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { KubeConnection } from './connection.ts';
@@ -12,7 +12,7 @@ import { keyOf } from './kube-object.ts';
 import { pause } from './pause.ts';
 
 export interface RawResponse {
-  /** HTTP status. */
+  /** The HTTP status. */
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
@@ -20,13 +20,13 @@ export interface RawResponse {
 
 export interface StreamOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Called when the server has agreed and before it sends anything. */
+  /** Called when the server has accepted the request, before any data arrives. */
   readonly onOpen?: (() => void) | undefined;
 }
 
-/** How often in all a request is sent that the server puts off. */
+/** The total number of attempts for a request that gets Retry-After. */
 const MOST_ATTEMPTS = 5;
-/** The longest time that the server can ask for, in ms. */
+/** The longest Retry-After that is honoured, in ms. */
 const LONGEST_PATIENCE = 10_000;
 
 export class Transport {
@@ -40,7 +40,10 @@ export class Transport {
     this.#agent = connectionPool(connection);
   }
 
-  /** One request and its whole answer, whatever its status. @throws KubeUnreachable, or the signal's reason */
+  /**
+   * Sends one request and returns the whole response, whatever its status.
+   * @throws KubeUnreachable, or the signal's reason
+   */
   async send(request: ExchangeRequest): Promise<RawResponse> {
     const exchange = await this.#open(request);
     try {
@@ -52,7 +55,7 @@ export class Transport {
     }
   }
 
-  /** The answer as soon as it begins, whatever its status. From then on only the signal ends it. */
+  /** Returns the response as soon as its headers arrive, whatever its status. After that only the signal ends it. */
   async open(request: ExchangeRequest): Promise<Response> {
     const exchange = await this.#open(request);
     const { statusCode: status = 0, headersDistinct } = await exchange.response;
@@ -63,7 +66,7 @@ export class Transport {
     return new Response(ReadableStream.from(bodyOf(exchange)), { status, headers });
   }
 
-  /** As send, but done again where that is harmless and promises to help. */
+  /** Like `send`, with retries where they are harmless and likely to help. */
   async sendPatiently(request: ExchangeRequest): Promise<RawResponse> {
     for (let attempt = 1; ; attempt++) {
       const response = await this.#sendTwiceIfReading(request);
@@ -74,7 +77,7 @@ export class Transport {
   }
 
   /**
-   * The body as it comes. It ends when the server ends it. A server that is busy is asked again when it says.
+   * Streams the body until the server ends it. Retry-After is honoured.
    * @throws KubeApiError when the status is not 2xx
    */
   async *stream(path: string, { signal, onOpen }: StreamOptions = {}): AsyncGenerator<Buffer, void> {
@@ -90,14 +93,17 @@ export class Transport {
     }
   }
 
-  /** Runs a command in a container until it has ended, however it does. @returns its exit code, if that is known */
+  /**
+   * Runs a command in a container until it exits, successfully or not.
+   * @returns its exit code, if that is known
+   */
   async exec(command: ContainerCommand): Promise<number | undefined> {
     const credentials = await this.#connection.credentials(false);
     const request = openRequest(this.#connection, this.#agent, credentials, execRequest(command));
     return untilClosed(request, `run a command in pod ${keyOf(command.pod)}`);
   }
 
-  /** Closes unused connections; those in use end with their requests. */
+  /** Closes idle connections. Those in use close with their requests. */
   close(): void {
     this.#agent.destroy();
   }
@@ -122,7 +128,7 @@ export class Transport {
     }
   }
 
-  /** An exchange whose status is known and is not a refusal of kept credentials. */
+  /** Starts a request and waits for its status. After a 401 it retries once with fresh credentials. */
   async #open(request: ExchangeRequest): Promise<Exchange> {
     const first = await this.#start(request, false);
     if ((await first.response).statusCode !== 401) return first;
@@ -158,7 +164,7 @@ function wasCut(error: unknown): boolean {
   return code === 'ECONNRESET' || code === 'EPIPE';
 }
 
-/** How long the server asks us to wait before we ask again, in ms; undefined when it does not. */
+/** Returns the server's Retry-After in ms, or undefined if it does not ask for a retry. */
 function retryAfter({ status, headers }: Pick<RawResponse, 'status' | 'headers'>): number | undefined {
   const asked = Number(headers['retry-after'] ?? Number.NaN);
   if ((status !== 429 && status < 500) || !(asked >= 0)) return undefined;

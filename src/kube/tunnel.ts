@@ -1,4 +1,4 @@
-/** Connections to an API server through a proxy, by CONNECT: the proxy passes on bytes and sees no credentials. */
+/** Connects to an API server through a proxy with CONNECT. The proxy only relays bytes, so it sees no credentials. */
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';
@@ -7,7 +7,7 @@ import { connect as secure, type ConnectionOptions } from 'node:tls';
 import { hostAndPort, socketHost } from '../base/host-and-port.ts';
 import { KubeUnreachable } from './kube-error.ts';
 
-/** How long the proxy may take to reach the server; ms. */
+/** How long the proxy may take to reach the server, in ms. */
 const CONNECT_TIMEOUT = 20_000;
 
 type Created = (error: Error | null, socket?: Duplex) => void;
@@ -16,11 +16,11 @@ interface Target extends ConnectionOptions {
   readonly port?: number;
 }
 
-/** @param proxy its URL, perhaps with a user and password */
+/** @param proxy the proxy's URL, optionally with a user and password */
 export function tunnelPool(server: string, proxy: string, options: http.AgentOptions): http.Agent {
   const isSecure = server.startsWith('https:');
   const agent = isSecure ? new https.Agent(options) : new http.Agent(options);
-  // An agent takes the connection from the callback when nothing is returned.
+  // An Agent takes the connection from the callback if this function returns nothing.
   const createConnection = (target: Target, created: Created): undefined => {
     openTunnel(proxy, target).then(
       (socket) => created(null, isSecure ? secure({ ...target, socket }) : socket),

@@ -1,5 +1,5 @@
 /**
- * A watch: one JSON event a line, until the server ends it
+ * A watch, which delivers one JSON event on each line until the server ends it
  * (https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes).
  */
 import { OperationError } from '../base/errors.ts';
@@ -11,22 +11,25 @@ import { selectionPath, type Selector } from './list.ts';
 import { withoutManagedFields } from './managed-fields.ts';
 
 export interface WatchEvent<T extends KubeObject> {
-  /** A BOOKMARK's object has nothing but the version up to which everything has been told. */
+  /** A BOOKMARK's object only carries the resource version up to which all events have been sent. */
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK';
   readonly object: T;
 }
 
 export interface WatchOptions extends Selector {
-  /** Events after this version of the collection. */
+  /** The watch starts after this version of the collection. */
   readonly resourceVersion: string;
-  /** The server ends the watch then; s. */
+  /** The server ends the watch after this many seconds. */
   readonly timeoutSeconds: number;
   readonly signal: AbortSignal;
-  /** Called when the server has agreed to it. */
+  /** Called when the server has accepted the watch. */
   readonly onOpen?: () => void;
 }
 
-/** Yields what happens; returns when the server ended the watch. @throws KubeApiError, isGone to list again */
+/**
+ * Yields events until the server ends the watch.
+ * @throws KubeApiError; if it `isGone`, list again
+ */
 export async function* watch<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType,
