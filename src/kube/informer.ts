@@ -43,7 +43,7 @@ export interface InformerOptions extends Selector {
 export class Informer<T extends KubeObject> {
   readonly #client: KubeClient;
   readonly #options: InformerOptions;
-  readonly #pace: InformerPace;
+  readonly #timing: InformerPace;
   readonly #store: ObjectStore<T>;
   readonly #synced = Promise.withResolvers<void>();
   #hasSynced = false;
@@ -52,13 +52,13 @@ export class Informer<T extends KubeObject> {
   #listedAt = 0;
   #lastContact: number | undefined;
   /** Whether the current watch has delivered an event. */
-  #fruitful = false;
+  #hasDelivered = false;
   #problem: unknown;
 
   constructor(client: KubeClient, options: InformerOptions) {
     this.#client = client;
     this.#options = options;
-    this.#pace = { ...INFORMER_PACE, ...options.pace };
+    this.#timing = { ...INFORMER_PACE, ...options.pace };
     this.#store = new ObjectStore<T>(options.onError);
     this.#synced.promise.catch(() => undefined); // This avoids an unhandled rejection when the informer is stopped before any caller waits.
   }
@@ -108,10 +108,10 @@ export class Informer<T extends KubeObject> {
   async start(signal: AbortSignal): Promise<void> {
     let failures = 0;
     while (!signal.aborted) {
-      const problem = await this.#round(signal);
+      const problem = await this.#listAndWatch(signal);
       if (signal.aborted) break;
-      failures = this.#fruitful ? 0 : failures;
-      if (problem !== undefined || !this.#fruitful) failures += 1;
+      failures = this.#hasDelivered ? 0 : failures;
+      if (problem !== undefined || !this.#hasDelivered) failures += 1;
       if (problem !== undefined) this.#fail(problem);
       await pause(this.#delay(failures), signal).catch(() => undefined);
     }
@@ -119,10 +119,10 @@ export class Informer<T extends KubeObject> {
   }
 
   /** Runs one watch, after a list if one is due, and returns the error that ended it. */
-  async #round(signal: AbortSignal): Promise<unknown> {
-    this.#fruitful = false;
+  async #listAndWatch(signal: AbortSignal): Promise<unknown> {
+    this.#hasDelivered = false;
     try {
-      const isResyncDue = performance.now() - this.#listedAt >= this.#pace.resync;
+      const isResyncDue = performance.now() - this.#listedAt >= this.#timing.resync;
       if (this.#version === undefined || isResyncDue) await this.#list(signal);
       await this.#watch(this.#version ?? '', signal);
       return undefined;
@@ -137,14 +137,14 @@ export class Informer<T extends KubeObject> {
     const { items, resourceVersion } = await this.#client.list<T>(this.#options.type, this.#options, signal);
     this.#version = resourceVersion;
     this.#listedAt = performance.now();
-    this.#heard();
+    this.#noteContact();
     this.#store.replaceAll(items);
     this.#hasSynced = true;
     this.#synced.resolve();
   }
 
   async #watch(resourceVersion: string, signal: AbortSignal): Promise<void> {
-    const { watchLife, silence } = this.#pace;
+    const { watchLife, silence } = this.#timing;
     const { type, random, namespace, labelSelector, fieldSelector, appliedBy } = this.#options;
     const timeoutSeconds = Math.max(1, Math.round((watchLife * (1 + random())) / 2_000));
     const selector = { namespace, labelSelector, fieldSelector, appliedBy };
@@ -156,7 +156,7 @@ export class Informer<T extends KubeObject> {
     );
     const timer = setTimeout(() => end.abort(silent), silence);
     try {
-      const onOpen = (): void => this.#heard();
+      const onOpen = (): void => this.#noteContact();
       const options = { ...selector, resourceVersion, timeoutSeconds, signal: end.signal, onOpen };
       for await (const event of watch<T>(this.#client, type, options)) {
         timer.refresh();
@@ -169,15 +169,15 @@ export class Informer<T extends KubeObject> {
   }
 
   #take({ type, object }: WatchEvent<T>): void {
-    this.#fruitful = true;
-    this.#heard();
+    this.#hasDelivered = true;
+    this.#noteContact();
     this.#version = object.metadata.resourceVersion ?? this.#version;
     if (type === 'BOOKMARK') return;
     if (type === 'DELETED') this.#store.delete(keyOf(object.metadata));
     else this.#store.set(object);
   }
 
-  #heard(): void {
+  #noteContact(): void {
     this.#lastContact = Date.now();
     this.#problem = undefined;
   }
@@ -189,6 +189,6 @@ export class Informer<T extends KubeObject> {
 
   /** There is no delay after a productive watch. Otherwise it backs off exponentially, with jitter. */
   #delay(failures: number): number {
-    return restartDelay(failures, this.#pace.delays) * (0.5 + this.#options.random() / 2);
+    return restartDelay(failures, this.#timing.delays) * (0.5 + this.#options.random() / 2);
   }
 }

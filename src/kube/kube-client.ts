@@ -89,7 +89,7 @@ export class KubeClient {
     signal?: AbortSignal,
   ): Promise<T | undefined> {
     const path = objectPath(type, ref);
-    const response = await this.#transport.sendPatiently({ method: 'GET', path, signal });
+    const response = await this.#transport.sendWithRetry({ method: 'GET', path, signal });
     try {
       return readObject(response, { attempt: `read ${named(type, ref)}`, type }) as T;
     } catch (error) {
@@ -105,7 +105,7 @@ export class KubeClient {
     signal?: AbortSignal,
   ): Promise<KubeList<T>> {
     return readList<T>(type, selector, (path) =>
-      this.#transport.sendPatiently({ method: 'GET', path, signal }),
+      this.#transport.sendWithRetry({ method: 'GET', path, signal }),
     );
   }
 
@@ -156,7 +156,7 @@ export class KubeClient {
       signal,
     };
     const attempt = `change ${named(type, ref)}`;
-    return readObject(await this.#transport.sendPatiently(request), { attempt, type }) as T;
+    return readObject(await this.#transport.sendWithRetry(request), { attempt, type }) as T;
   }
 
   /** Deletes an object. It is not an error if the object does not exist. */
@@ -165,7 +165,7 @@ export class KubeClient {
     const preconditions = { uid, resourceVersion };
     const body = { propagationPolicy: propagation, gracePeriodSeconds, preconditions };
     const request = { ...jsonRequest('DELETE', objectPath(type, ref), body), signal };
-    const { status, body: answer } = await this.#transport.sendPatiently(request);
+    const { status, body: answer } = await this.#transport.sendWithRetry(request);
     if (status >= 300 && status !== 404) throw refusal(`delete ${named(type, ref)}`, status, answer, type);
   }
 
@@ -231,7 +231,7 @@ export class KubeClient {
       signal,
     };
     const attempt = `${verb} ${named(type, object.metadata)}`;
-    return readObject(await this.#transport.sendPatiently(request), { attempt, type }) as T;
+    return readObject(await this.#transport.sendWithRetry(request), { attempt, type }) as T;
   }
 }
 

@@ -100,7 +100,7 @@ export function refusal(attempt: string, code: number, body: Buffer, type?: Reso
 
 function withoutValues({ details }: KubeStatus): string {
   const fields = (details?.causes ?? []).flatMap(({ field }) => field ?? []);
-  const where = fields.length === 0 ? '' : `wrong are ${fields.join(', ')}; `;
+  const where = fields.length === 0 ? '' : `invalid fields: ${fields.join(', ')}; `;
   return `${where}the reason is left out, because it can quote a value`;
 }
 

@@ -31,5 +31,5 @@ test('a line that does not end is given up before it fills the memory', async ()
   async function* endless(): AsyncGenerator<Buffer, void> {
     for (;;) yield Buffer.alloc(1024 * 1024, 'x');
   }
-  await assert.rejects(all(lines(endless())), /does not end/);
+  await assert.rejects(all(lines(endless())), /line that is too long/);
 });

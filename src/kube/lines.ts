@@ -18,6 +18,6 @@ export async function* lines(chunks: AsyncIterable<Buffer>): AsyncGenerator<stri
       pieces = [next];
       length = next.length;
     }
-    if (length > LONGEST_LINE) throw new OperationError('A line of the API server does not end');
+    if (length > LONGEST_LINE) throw new OperationError('The API server sent a line that is too long');
   }
 }

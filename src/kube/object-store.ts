@@ -31,26 +31,26 @@ export class ObjectStore<T extends KubeObject> {
     const key = keyOf(object.metadata);
     const before = this.#objects.get(key);
     this.#objects.set(key, object);
-    if (before === undefined || differs(before, object)) this.#tell(key);
+    if (before === undefined || differs(before, object)) this.#notify(key);
   }
 
   delete(key: string): void {
-    if (this.#objects.delete(key)) this.#tell(key);
+    if (this.#objects.delete(key)) this.#notify(key);
   }
 
   replaceAll(objects: readonly T[]): void {
     const before = this.#objects;
     this.#objects = new Map(objects.map((object) => [keyOf(object.metadata), object]));
     for (const key of before.keys()) {
-      if (!this.#objects.has(key)) this.#tell(key);
+      if (!this.#objects.has(key)) this.#notify(key);
     }
     for (const [key, object] of this.#objects) {
       const known = before.get(key);
-      if (known === undefined || differs(known, object)) this.#tell(key);
+      if (known === undefined || differs(known, object)) this.#notify(key);
     }
   }
 
-  #tell(key: string): void {
+  #notify(key: string): void {
     for (const listener of this.#listeners) {
       try {
         listener(key, this.#objects.get(key));

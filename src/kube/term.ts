@@ -45,7 +45,7 @@ export class Term {
   lose(): void {
     this.#lost = true;
     this.close();
-    this.stop(new OperationError('The lease is lost: another process leads now, or soon'));
+    this.stop(new OperationError('The lease is lost: another process is or will soon be the leader'));
   }
 
   /** Tells the work to stop, although the Lease may still be held. */

@@ -4,6 +4,7 @@
  * client-go.
  */
 import type { IncomingHttpHeaders } from 'node:http';
+import { errorCode } from '../base/errors.ts';
 import type { KubeConnection } from './connection.ts';
 import { connectionPool, Exchange, openRequest, type ExchangeRequest } from './exchange.ts';
 import { execRequest, untilClosed, type ContainerCommand } from './exec.ts';
@@ -67,12 +68,12 @@ export class Transport {
   }
 
   /** Like `send`, with retries where they are harmless and likely to help. */
-  async sendPatiently(request: ExchangeRequest): Promise<RawResponse> {
+  async sendWithRetry(request: ExchangeRequest): Promise<RawResponse> {
     for (let attempt = 1; ; attempt++) {
       const response = await this.#sendTwiceIfReading(request);
-      const patience = retryAfter(response);
-      if (patience === undefined || attempt === MOST_ATTEMPTS) return response;
-      await pause(patience, request.signal);
+      const delay = retryAfter(response);
+      if (delay === undefined || attempt === MOST_ATTEMPTS) return response;
+      await pause(delay, request.signal);
     }
   }
 
@@ -81,7 +82,7 @@ export class Transport {
    * @throws KubeApiError when the status is not 2xx
    */
   async *stream(path: string, { signal, onOpen }: StreamOptions = {}): AsyncGenerator<Buffer, void> {
-    const exchange = await this.#openPatiently({ method: 'GET', path, signal });
+    const exchange = await this.#openWithRetry({ method: 'GET', path, signal });
     try {
       const status = (await exchange.response).statusCode ?? 0;
       if (status >= 300) throw refusal(`read ${path}`, status, await exchange.readAll());
@@ -117,14 +118,14 @@ export class Transport {
     }
   }
 
-  async #openPatiently(request: ExchangeRequest): Promise<Exchange> {
+  async #openWithRetry(request: ExchangeRequest): Promise<Exchange> {
     for (let attempt = 1; ; attempt++) {
       const exchange = await this.#open(request);
       const { statusCode: status = 0, headers } = await exchange.response;
-      const patience = retryAfter({ status, headers });
-      if (patience === undefined || attempt === MOST_ATTEMPTS) return exchange;
+      const delay = retryAfter({ status, headers });
+      if (delay === undefined || attempt === MOST_ATTEMPTS) return exchange;
       exchange.close();
-      await pause(patience, request.signal);
+      await pause(delay, request.signal);
     }
   }
 
@@ -160,7 +161,7 @@ async function* bodyOf(exchange: Exchange): AsyncGenerator<Buffer, void> {
 
 function wasCut(error: unknown): boolean {
   if (!(error instanceof KubeUnreachable)) return false;
-  const code = (error.cause as NodeJS.ErrnoException | undefined)?.code;
+  const code = errorCode(error.cause);
   return code === 'ECONNRESET' || code === 'EPIPE';
 }
 

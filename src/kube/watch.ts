@@ -63,5 +63,5 @@ function readEvent<T extends KubeObject>(
     case undefined:
     default:
   }
-  throw new OperationError(`Cannot watch ${type.plural}: the API server sent what is not an event`);
+  throw new OperationError(`Cannot watch ${type.plural}: the API server sent an invalid event`);
 }

@@ -95,17 +95,17 @@ async function rest(ms: number, end: AbortSignal): Promise<void> {
 }
 
 export class HandOverWork {
-  readonly #place: HandOverPlace;
+  readonly #platform: HandOverPlace;
   /** The handoff in progress, by service. */
   readonly #busy = new Map<string, Busy>();
   /** The number of tables being sent, by service. */
   readonly #publishing = new Map<string, number>();
   readonly #postponed = new PostponedSlots();
-  readonly #turns = new Map<string, Promise<void>>();
+  readonly #sendQueues = new Map<string, Promise<void>>();
   readonly #router: LatestOnly<CopiedTable>;
 
   constructor(place: HandOverPlace) {
-    this.#place = place;
+    this.#platform = place;
     const follow = (table: CopiedTable): Promise<void> => place.follow?.(table) ?? Promise.resolve();
     this.#router = new LatestOnly(follow, ROUTER_PAUSE_MS);
   }
@@ -123,7 +123,7 @@ export class HandOverWork {
    * @throws OperationError when the instance does not accept it
    */
   async tell(table: CopiedTable, url: string): Promise<void> {
-    await tellTable(url, await this.#place.token(table.service), new ToldTexts(toldTable(table)));
+    await tellTable(url, await this.#platform.token(table.service), new ToldTexts(toldTable(table)));
   }
 
   /** Stops the service's handoff after the current batch, for example because an instance was lost. */
@@ -146,7 +146,7 @@ export class HandOverWork {
    * have the table
    */
   async publish(table: CopiedTable, store: StoreTable): Promise<() => Promise<void>> {
-    const told = await this.#publish(this.#formed(table), store, []);
+    const told = await this.#publish(this.#encode(table), store, []);
     return async () => {
       // Encoding the table for the router is slow and users are waiting for the instances, so the instances go first.
       // An instance that hangs delays the router only briefly.
@@ -163,7 +163,7 @@ export class HandOverWork {
    */
   async handOver(order: HandOver, inForce: CopiedTable, store: StoreTable): Promise<void> {
     const { service, slots, atATime, from } = order;
-    if (this.#busy.has(service)) throw new OperationError(`${service} hands slots over already`);
+    if (this.#busy.has(service)) throw new OperationError(`${service} already has a handoff in progress`);
     const end = new AbortController();
     this.#busy.set(service, { from: from.incarnation, end });
     try {
@@ -171,7 +171,7 @@ export class HandOverWork {
       for (let at = 0; at < slots.length && !end.signal.aborted; at += atATime) {
         const some = { ...order, epoch: table.epoch + 1, slots: slots.slice(at, at + atATime) };
         const began = performance.now();
-        table = await this.#handOver(some, table, store);
+        table = await this.#handOffBatch(some, table, store);
         if (at + atATime < slots.length) await rest(performance.now() - began, end.signal);
       }
     } finally {
@@ -179,8 +179,8 @@ export class HandOverWork {
     }
   }
 
-  async #handOver(order: HandOver, inForce: CopiedTable, store: StoreTable): Promise<CopiedTable> {
-    const next = await this.#moved(order, inForce);
+  async #handOffBatch(order: HandOver, inForce: CopiedTable, store: StoreTable): Promise<CopiedTable> {
+    const next = await this.#moveBatch(order, inForce);
     await (
       await this.#publish(next, store, [order.to.url, order.from.url])
     )();
@@ -189,25 +189,25 @@ export class HandOverWork {
     return next.table;
   }
 
-  async #moved(order: HandOver, inForce: CopiedTable): Promise<FormedTable> {
+  async #moveBatch(order: HandOver, inForce: CopiedTable): Promise<FormedTable> {
     const { service, from, to } = order;
     // Requests for these slots are blocked from here on, so the most likely next table is computed while the instances
     // work.
     const [slots, expected] = await Promise.all([
-      askHandOver(from.url, await this.#place.token(service), order),
-      setImmediate().then(() => this.#formed(afterHandOver(inForce, order, order.slots))),
+      askHandOver(from.url, await this.#platform.token(service), order),
+      setImmediate().then(() => this.#encode(afterHandOver(inForce, order, order.slots))),
     ]);
     this.#postponed.note(service, order.slots, slots);
-    if (slots.length === 0) throw new OperationError(`${from.id} could give nothing to ${to.id}`);
+    if (slots.length === 0) throw new OperationError(`${from.id} could not hand off any slot to ${to.id}`);
     return slots.length === order.slots.length
       ? expected
-      : this.#formed(afterHandOver(inForce, order, slots));
+      : this.#encode(afterHandOver(inForce, order, slots));
   }
 
-  #formed(table: CopiedTable): FormedTable {
+  #encode(table: CopiedTable): FormedTable {
     const told = new ToldTexts(toldTable(table));
     told.prepare();
-    return { table, told, stored: this.#place.storedForm?.(table) };
+    return { table, told, stored: this.#platform.storedForm?.(table) };
   }
 
   async #publish(
@@ -228,21 +228,21 @@ export class HandOverWork {
       over();
       throw error;
     }
-    const told = this.#inTurn(service, () => this.#tellAll(table, first)).finally(over);
+    const told = this.#enqueue(service, () => this.#sendToAll(table, first)).finally(over);
     return () => told;
   }
 
   /** Ignores failures. An instance that misses the table gets it again as soon as it reports an older epoch. */
-  async #tellAll({ table: { service }, told }: FormedTable, first: readonly string[]): Promise<void> {
-    const token = await this.#place.token(service);
+  async #sendToAll({ table: { service }, told }: FormedTable, first: readonly string[]): Promise<void> {
+    const token = await this.#platform.token(service);
     const tell = (url: string): Promise<void> => tellTable(url, token, told).catch(() => undefined);
-    const others = this.#place.urls(service).filter((url) => !first.includes(url));
+    const others = this.#platform.urls(service).filter((url) => !first.includes(url));
     await tellEverybody(first, others, tell);
   }
 
-  async #inTurn(service: string, work: () => Promise<void>): Promise<void> {
-    const done = (this.#turns.get(service) ?? Promise.resolve()).then(work);
-    this.#turns.set(
+  async #enqueue(service: string, work: () => Promise<void>): Promise<void> {
+    const done = (this.#sendQueues.get(service) ?? Promise.resolve()).then(work);
+    this.#sendQueues.set(
       service,
       done.catch(() => undefined),
     );

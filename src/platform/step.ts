@@ -178,31 +178,31 @@ export function describeStep(step: Step): string {
     case 'contract':
       return `apply ${step.files.length === 0 ? 'the contract, if there is one' : step.files.join(', ')}; then there is no way back`;
     case 'admit':
-      return 'put the file in force';
+      return 'activate the configuration';
     case 'accept':
-      return 'everything is ready: from now on this is what a failing release goes back to';
+      return 'everything is ready: this is now the last known good release';
     case 'roll-back':
-      return `go back to what was ready before (${step.reason})`;
+      return `roll back to the last known good release (${step.reason})`;
     case 'apply-object':
       return `apply ${step.object} ${step.name} (${step.reason})`;
     case 'delete-object':
       return `delete ${step.object} ${step.name}`;
     case 'rank-instances':
-      return 'say which instances go first';
+      return 'set the scale-down order';
     case 'scale-service':
-      return `have ${step.count} instances: ${step.reason}`;
+      return `scale to ${step.count} instances: ${step.reason}`;
     case 'start-instance':
       return `start (${step.reason})`;
     case 'retire-instance':
-      return `leave: no new users (${step.reason})`;
+      return `drain: no new users (${step.reason})`;
     case 'rejoin-instance':
-      return 'stay after all';
+      return 'cancel the drain';
     case 'stop-instance':
       return `stop (${step.reason})`;
     case 'kill-instance':
       return `kill (${step.reason})`;
     case 'forget-instance':
-      return 'remove what is left of it';
+      return 'remove its record';
     case 'start-ledger':
       return 'start the ledger';
     case 'stop-ledger':
@@ -210,9 +210,9 @@ export function describeStep(step: Step): string {
     case 'start-router':
       return 'start the router';
     case 'reload-router':
-      return 'reload the router with another structure';
+      return 'reload the router with new services or routes';
     case 'renew-certificate':
-      return 'show the new certificate';
+      return 'load the new certificate';
     case 'route-instance':
       return 'add to the router';
     case 'drain-instance':
@@ -220,12 +220,12 @@ export function describeStep(step: Step): string {
     case 'undrain-instance':
       return 'send requests again';
     case 'unroute-instance':
-      return `take out of the router (${step.reason})`;
+      return `remove from the router (${step.reason})`;
     case 'publish-table':
       return `publish owner table, epoch ${step.table.epoch}: ${step.moved} slots move (${step.reason})`;
     case 'hand-over':
-      return `${step.as === 'owner' ? 'hand over' : 'copy'} ${step.slots.length} slots to ${step.to.id}, epoch ${step.epoch}`;
+      return `${step.as === 'owner' ? 'hand off' : 'replicate'} ${step.slots.length} slots to ${step.to.id}, epoch ${step.epoch}`;
     case 'tell-table':
-      return `tell it the owner table, epoch ${step.epoch}`;
+      return `send the owner table, epoch ${step.epoch}`;
   }
 }

@@ -31,11 +31,11 @@ test('a pin elsewhere wins over the table', () => {
 
 test('a user at an instance that leaves is told how long that may last', () => {
   const { reason } = explainKey(table, 'alice', { pin: 'login-2', leavesIn: 25_000 });
-  assert.match(reason, /login-2, which leaves, and stays there until it is idle, for 25 s at most/);
+  assert.match(reason, /login-2, which is draining, and stays there until it is idle, for 25 s at most/);
 });
 
 test('an empty key is nobody, as for the router', () => {
-  assert.throws(() => explainKey(table, ''), /names nobody: the router answers 400/);
+  assert.throws(() => explainKey(table, ''), /identifies no user: the router responds with 400/);
 });
 
 test('a pin at the owner is told as one', () => {
@@ -50,7 +50,7 @@ test('a slot of nobody means 503', () => {
   const explanation = explainKey(empty, 'alice');
   assert.equal(explanation.owner, undefined);
   assert.equal(explanation.servedBy, undefined);
-  assert.match(explanation.reason, /belongs to nobody at epoch 2: requests get 503/);
+  assert.match(explanation.reason, /has no owner at epoch 2: requests get 503/);
 });
 
 test('a question about a user is about the only service with sessions, or about the one that is named', () => {

@@ -53,14 +53,14 @@ export interface Known {
 export function statefulServiceOf({ services }: App, wanted: string | undefined): string {
   const names = services.filter((service) => service.stateful !== undefined).map(({ name }) => name);
   if (names.length === 0)
-    throw new UserError('no service of this application is stateful: each instance may answer each user');
+    throw new UserError('no service of this application is stateful: any instance can serve any user');
   const which = `--service ${names.join(' | ')}`;
   const name = wanted ?? (names.length === 1 ? names[0] : undefined);
-  if (name === undefined) throw new UserError(`say which service: ${which}`);
+  if (name === undefined) throw new UserError(`specify the service: ${which}`);
   if (names.includes(name)) return name;
   throw new UserError(
     services.some((service) => service.name === name)
-      ? `${name} is stateless: each of its instances may answer each user. Stateful: ${which}`
+      ? `${name} is stateless: any of its instances can serve any user. Stateful: ${which}`
       : `there is no service "${name}". Stateful: ${which}`,
   );
 }
@@ -68,7 +68,7 @@ export function statefulServiceOf({ services }: App, wanted: string | undefined)
 /** @throws UserError for an empty key or an impossible change */
 export function explainKey(table: OwnerTable, key: string, known: Known = {}): Explanation {
   const { pin, history = [], changes = [], users = {} } = known;
-  if (key === '') throw new UserError('an empty key names nobody: the router answers 400 to it');
+  if (key === '') throw new UserError('an empty key identifies no user: the router responds with 400');
   const slot = slotOf(key);
   const owner = ownerOfSlot(table, slot);
   const { epoch } = table;
@@ -93,20 +93,22 @@ function secondOf(table: OwnerTable, slot: number): string | undefined {
 function copyWords(table: OwnerTable, slot: number): string[] {
   if (!isCopied(table) || ownerOfSlot(table, slot) === undefined) return [];
   const second = secondOf(table, slot);
-  return [second === undefined ? 'nobody has a copy of the session' : `${second} has a copy and takes over`];
+  return [
+    second === undefined ? 'the session has no replica' : `${second} is the backup owner and has a replica`,
+  ];
 }
 
 function reasonOf(table: OwnerTable, slot: number, { pin, leavesIn }: Known): string {
   const owner = ownerOfSlot(table, slot);
   const byTable =
     owner === undefined
-      ? `slot ${slot} belongs to nobody at epoch ${table.epoch}`
+      ? `slot ${slot} has no owner at epoch ${table.epoch}`
       : `slot ${slot} belongs to ${owner} at epoch ${table.epoch}`;
   if (pin === undefined) {
     return owner === undefined ? `${byTable}: requests get 503 until an instance is ready` : byTable;
   }
   if (leavesIn !== undefined)
-    return `the user has a session at ${pin}, which leaves, and stays there until it is idle, for ${duration(leavesIn)} at most; ${byTable}`;
+    return `the user has a session at ${pin}, which is draining, and stays there until it is idle, for ${duration(leavesIn)} at most; ${byTable}`;
   if (pin === owner) return `${byTable}, and the user has a session there`;
   return `the user has a session at ${pin} and stays there until it is idle; ${byTable}`;
 }

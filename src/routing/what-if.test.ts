@@ -36,7 +36,7 @@ test('without any instance nobody is served, and sessions are lost', () => {
     assert.deepEqual([found.members, found.owner, found.movedSlots, found.users], [[], undefined, SLOTS, 3]);
     assert.match(
       found.words.join('\n'),
-      /gets 503 .* the session is lost\nnobody owns .* 3 sessions would be lost$/,
+      /gets 503 .* the session is lost\n.* then have no owner; about 3 sessions would be lost$/,
     );
   }
   const one = copied(['login-1']);
@@ -50,7 +50,7 @@ test('who has a session stays; only those of an instance that goes are affected'
   const gone = whatIf(table, { ...about, users, pin: 'login-2', changes: ['-login-2'] });
   assert.equal(gone.users, 12);
   assert.match(gone.words.join('\n'), /stays at login-2 until .* idle/);
-  assert.match(gone.words.join('\n'), /12 users have a session at an instance that goes/);
+  assert.match(gone.words.join('\n'), /12 users have a session at a removed instance/);
   assert.equal(whatIf(table, { ...about, users: { 'login-1': 30 }, changes: ['+1'] }).users, undefined);
 });
 
@@ -73,13 +73,13 @@ test('where sessions are handed over, the fewest slots move and the sessions wit
   const fewer = whatIf(table, { ...about, users, changes: ['-login-2'] });
   assert.equal(fewer.movedSlots, slotCounts(table)[1]);
   assert.equal(fewer.users, 100);
-  assert.match(fewer.words[0] ?? '', /^the user('s session is handed over to| stays at) login-[13]$/);
+  assert.match(fewer.words[0] ?? '', /^the user('s session is handed off to| stays at) login-[13]$/);
 });
 
 test('what cannot happen is refused in words', () => {
   const table = makeTable('steady', undefined, 'login', alike(ids));
   const asked = (change: string) => (): unknown => whatIf(table, { ...about, changes: [change] });
   assert.throws(asked('-login-9'), /the owners are login-1, login-2/);
-  assert.throws(asked('login-3'), /say \+1 .* or -INSTANCE/);
+  assert.throws(asked('login-3'), /use \+1 .* or -INSTANCE/);
   assert.throws(asked('+0'), /from 1 to 1000/);
 });

@@ -76,7 +76,7 @@ function membersAfter(table: OwnerTable, changes: readonly string[]): string[] {
     const added = /^\+(\d{1,4})$/.exec(change)?.[1];
     if (added !== undefined) members = withNew(table, members, Number(added));
     else if (change.startsWith('-')) members = without(members, change.slice(1));
-    else throw new UserError(`${change}: say +1 for one more instance, or -INSTANCE for one that goes`);
+    else throw new UserError(`${change}: use +1 to add an instance, or -INSTANCE to remove one`);
   }
   return members;
 }
@@ -136,27 +136,27 @@ function userWords(
 ): string {
   if (members.length === 0) {
     const hasSession = isCopied(table) || pin !== undefined;
-    return `nobody is left: the user gets 503 until an instance is ready${hasSession ? ', and the session is lost' : ''}`;
+    return `no instance is left: the user gets 503 until an instance is ready${hasSession ? ', and the session is lost' : ''}`;
   }
   const before = ownerOfSlot(table, slot);
   const to = owner ?? 'nobody';
   if (isCopied(table))
-    return owner === before ? `the user stays at ${to}` : `the user's session is handed over to ${to}`;
+    return owner === before ? `the user stays at ${to}` : `the user's session is handed off to ${to}`;
   const then = owner === before ? `the slot stays with ${to}` : `the slot moves to ${to}`;
   if (pin === undefined) return `${then}; the user has no session that would keep them elsewhere`;
   return members.includes(pin)
     ? `the user stays at ${pin} while the session is in use; ${then}`
-    : `the user stays at ${pin} until the session is idle or ${pin} may wait no longer; ${then}`;
+    : `the user stays at ${pin} until the session is idle or the drain time of ${pin} is over; ${then}`;
 }
 
 function othersWords(next: OwnerTable, moved: number, users: number | undefined): string {
   const share = `${moved} of ${SLOTS} slots`;
   if (next.owners.length === 0)
-    return `nobody owns ${share} then${users === undefined ? '' : `; about ${counted(users, 'session')} would be lost`}`;
+    return `${share} then have no owner${users === undefined ? '' : `; about ${counted(users, 'session')} would be lost`}`;
   const slots = `${share} move (${((100 * moved) / SLOTS).toFixed(1)} %)`;
   if (users === undefined) return slots;
   if (isCopied(next)) return `${slots}, with about ${counted(users, 'session')}`;
   if (users === 0) return `${slots}; all users with a session stay`;
-  const leaving = `${counted(users, 'user')} ${users === 1 ? 'has' : 'have'} a session at an instance that goes`;
+  const leaving = `${counted(users, 'user')} ${users === 1 ? 'has' : 'have'} a session at a removed instance`;
   return `${slots}; ${leaving}, all other users with a session stay`;
 }

@@ -89,12 +89,12 @@ function adviceOf({ limit, total, each }: Measured, instances: number, processor
   const use = total / (each * instances);
   const count = Math.abs(use - 1) <= TOLERANCE ? instances : Math.ceil(total / each);
   const most = limit === 'cpu' ? Math.max(instances, processors) : Infinity;
-  const reason = `${IN_WORDS[limit](total)}, and each is to have ${IN_WORDS[limit](each)}`;
+  const reason = `${IN_WORDS[limit](total)}, and the target for each is ${IN_WORDS[limit](each)}`;
   return { count: Math.min(count, most), reason };
 }
 
 const IN_WORDS: Readonly<Record<keyof InstanceLoad, (amount: number) => string>> = {
-  cpu: (ms) => `${(ms / PROCESSOR).toFixed(2)} processors`,
+  cpu: (ms) => `${(ms / PROCESSOR).toFixed(2)} CPUs`,
   requests: (number) => `${number < 10 ? Number(number.toFixed(1)) : Math.round(number)} requests a second`,
   sessions: (number) => `${number} sessions`,
 };

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import type { InstanceObservation, InstanceState } from '../platform/observation.ts';
-import { planRollout, type InstanceStep, type RolloutWanted } from './rollout.ts';
+import { planRollout, type InstanceStep, type RolloutInstance, type RolloutWanted } from './rollout.ts';
 
 const wanted: RolloutWanted = {
   service: 'login',
@@ -18,20 +17,16 @@ const NOW = 1_000_000;
 
 function instance(
   ordinal: number,
-  state: InstanceState,
-  more: Partial<InstanceObservation> = {},
-): InstanceObservation {
+  state: RolloutInstance['state'],
+  more: Partial<RolloutInstance> = {},
+): RolloutInstance {
   return {
     id: `login-${ordinal}`,
-    service: 'login',
     ordinal,
-    incarnation: `i${ordinal}`,
     template: 'new',
     state,
     since: NOW - 1_000,
     startedAt: NOW - 1_000,
-    host: '127.0.0.1',
-    port: 20_000 + ordinal,
     failures: 0,
     hung: false,
     signalled: state === 'stopping',
@@ -43,11 +38,7 @@ function instance(
 const nobody = (): { drained: boolean; users: number } => ({ drained: true, users: 0 });
 const busy = (): { drained: boolean; users: number } => ({ drained: false, users: 7 });
 
-function steps(
-  instances: InstanceObservation[],
-  over: Partial<RolloutWanted> = {},
-  traffic = busy,
-): string[] {
+function steps(instances: RolloutInstance[], over: Partial<RolloutWanted> = {}, traffic = busy): string[] {
   return planRollout({ ...wanted, ...over }, instances, traffic, NOW).map(short);
 }
 
@@ -172,11 +163,7 @@ test('an instance that is to end but was not told, because the controller died, 
 });
 
 /** Carries a plan out as a machine would, and lets time do its work on what is left. */
-function play(
-  instances: InstanceObservation[],
-  plan: readonly InstanceStep[],
-  now: number,
-): InstanceObservation[] {
+function play(instances: RolloutInstance[], plan: readonly InstanceStep[], now: number): RolloutInstance[] {
   const later = new Map(
     instances.map((i) => [i.id, i.state === 'starting' ? { ...i, state: 'ready' as const } : i]),
   );
@@ -195,7 +182,7 @@ function play(
   return [...later.values()];
 }
 
-const states: InstanceState[] = ['starting', 'ready', 'unready', 'leaving', 'stopping', 'dead'];
+const states: RolloutInstance['state'][] = ['starting', 'ready', 'unready', 'leaving', 'stopping', 'dead'];
 const anyInstances = fc
   .uniqueArray(fc.integer({ min: 1, max: 8 }), { maxLength: 8 })
   .chain((ordinals) =>
@@ -211,7 +198,7 @@ const anyInstances = fc
 test('from any situation it ends with as many ready instances as wanted, all of the wanted template', () => {
   fc.assert(
     fc.property(anyInstances, fc.integer({ min: 1, max: 5 }), (start, count) => {
-      let seen: InstanceObservation[] = start;
+      let seen: RolloutInstance[] = start;
       for (let now = NOW; now < NOW + 60 * 15_000; now += 15_000)
         seen = play(seen, planRollout({ ...wanted, count }, seen, nobody, now), now).map((i) =>
           i.state === 'unready' ? { ...i, state: 'ready' } : i,
@@ -223,7 +210,7 @@ test('from any situation it ends with as many ready instances as wanted, all of 
 });
 
 /** Whether a round takes a ready instance away although too few others are ready. */
-function endangers(before: InstanceObservation[], plan: readonly InstanceStep[], count: number): boolean {
+function endangers(before: RolloutInstance[], plan: readonly InstanceStep[], count: number): boolean {
   const gone = new Set(
     plan.flatMap((s) => (s.kind === 'retire-instance' || s.kind === 'stop-instance' ? [s.id] : [])),
   );

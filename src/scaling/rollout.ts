@@ -5,8 +5,25 @@
  * Invariants: an instance is only drained while enough others are ready, and an instance of a new revision must be
  * ready before an old one goes.
  */
-import type { InstanceObservation } from '../platform/observation.ts';
 import { restartsIn } from '../base/backoff.ts';
+
+/** The fields of an instance that a rollout depends on. `InstanceObservation` in platform/observation.ts documents them. */
+export interface RolloutInstance {
+  readonly id: string;
+  readonly ordinal: number;
+  readonly template: string;
+  readonly state: 'starting' | 'ready' | 'unready' | 'leaving' | 'stopping' | 'dead';
+  readonly since: number;
+  readonly startedAt: number;
+  readonly leaveBy?: number;
+  readonly failures: number;
+  readonly hung: boolean;
+  readonly signalled: boolean;
+  readonly failed: boolean;
+  readonly problem?: string;
+  readonly users?: number;
+  readonly session?: { readonly isSilent: boolean };
+}
 
 export interface RolloutWanted {
   readonly service: string;
@@ -56,13 +73,13 @@ interface Situation {
   readonly wanted: RolloutWanted;
   readonly now: number;
   readonly traffic: (id: string) => Traffic;
-  readonly instances: readonly InstanceObservation[];
+  readonly instances: readonly RolloutInstance[];
 }
 
 /** Returns the steps that are due now. An empty list means that the service is either up to date or waiting. */
 export function planRollout(
   wanted: RolloutWanted,
-  instances: readonly InstanceObservation[],
+  instances: readonly RolloutInstance[],
   traffic: (id: string) => Traffic,
   now: number,
 ): InstanceStep[] {
@@ -114,7 +131,7 @@ function endings({ wanted, instances, traffic, now }: Situation): InstanceStep[]
   });
 }
 
-function hangs({ session }: InstanceObservation): string {
+function hangs({ session }: RolloutInstance): string {
   return session?.isSilent === true ? 'it does not answer' : 'its liveness path fails';
 }
 
@@ -122,7 +139,7 @@ function hangs({ session }: InstanceObservation): string {
  * Returns the steps for a stopping instance. It is signalled if the controller died before doing so, and killed if it
  * does not exit in time. Times are in ms.
  */
-export function endStopping(instance: InstanceObservation, within: number, now: number): InstanceStep[] {
+export function endStopping(instance: RolloutInstance, within: number, now: number): InstanceStep[] {
   const { id } = instance;
   if (!instance.signalled)
     return [
@@ -147,7 +164,7 @@ function changes(situation: Situation): InstanceStep[] {
 }
 
 /** Restarts dead instances of the desired revision under their old id, with backoff. */
-function revivals({ wanted, now }: Situation, current: readonly InstanceObservation[]): InstanceStep[] {
+function revivals({ wanted, now }: Situation, current: readonly RolloutInstance[]): InstanceStep[] {
   const keep = byValue(current).slice(0, wanted.count);
   return keep
     .filter((i) => i.state === 'dead' && restartsIn(i, now) === 0)
@@ -156,8 +173,8 @@ function revivals({ wanted, now }: Situation, current: readonly InstanceObservat
 
 function additions(
   { wanted, instances }: Situation,
-  current: readonly InstanceObservation[],
-  outdated: readonly InstanceObservation[],
+  current: readonly RolloutInstance[],
+  outdated: readonly RolloutInstance[],
 ): InstanceStep[] {
   const alive = outdated.filter((i) => i.state !== 'dead').length;
   const surge = alive === 0 ? 0 : Math.max(1, Math.floor(wanted.count / 4));
@@ -181,14 +198,14 @@ function additions(
 }
 
 /** An instance that never became ready is restarted under its own id, so that its failures are counted. */
-function comesBack({ state, failed, hung, template }: InstanceObservation, wanted: RolloutWanted): boolean {
+function comesBack({ state, failed, hung, template }: RolloutInstance, wanted: RolloutWanted): boolean {
   return state === 'stopping' && failed && !hung && template === wanted.template;
 }
 
 function departures(
   { wanted, now }: Situation,
-  current: readonly InstanceObservation[],
-  outdated: readonly InstanceObservation[],
+  current: readonly RolloutInstance[],
+  outdated: readonly RolloutInstance[],
 ): InstanceStep[] {
   const surplus = byValue(current).slice(wanted.count);
   const ready =
@@ -199,7 +216,7 @@ function departures(
     .filter((i) => !isReady(i) || spare-- > 0);
   const go =
     (reason: string) =>
-    (i: InstanceObservation): InstanceStep => {
+    (i: RolloutInstance): InstanceStep => {
       if (i.state === 'dead') return { kind: 'forget-instance', id: i.id };
       // An instance that was never ready has no users to drain.
       if (i.state === 'starting') return { kind: 'stop-instance', id: i.id, reason, failure: false };
@@ -212,15 +229,15 @@ function departures(
  * Sorts the instances most worth keeping first: by state, then by their number of users if it is known, then by
  * ordinal.
  */
-function byValue(instances: readonly InstanceObservation[]): InstanceObservation[] {
+function byValue(instances: readonly RolloutInstance[]): RolloutInstance[] {
   const rank = { ready: 0, unready: 1, starting: 2, leaving: 3, stopping: 3, dead: 4 };
-  const users = (one: InstanceObservation): number => one.users ?? 0;
+  const users = (one: RolloutInstance): number => one.users ?? 0;
   return instances.toSorted(
     (a, b) => rank[a.state] - rank[b.state] || users(b) - users(a) || a.ordinal - b.ordinal,
   );
 }
 
-function isReady(instance: InstanceObservation): boolean {
+function isReady(instance: RolloutInstance): boolean {
   return instance.state === 'ready';
 }
 

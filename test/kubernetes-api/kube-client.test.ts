@@ -89,7 +89,7 @@ test('what the API server says about an invalid Secret is not repeated', async (
   });
   const error = await failure(api.client.create({ ...object, kind: 'Secret' }));
   assert.ok(error instanceof KubeApiError);
-  assert.match(error.message, /Secret shop\/a: wrong are data\.key/);
+  assert.match(error.message, /Secret shop\/a: invalid fields: data\.key/);
   assert.doesNotMatch(error.message, /geheim/);
 });
 

@@ -39,9 +39,9 @@ const table = {
 const HASH_OF = {
   kubernetes: async (app: App) => templates(app, surroundings())['web'],
   machine: async (app: App) => {
-    const around = { state, folder, shell: process.env };
+    const context = { state, folder, shell: process.env };
     const ports = new KeptPorts(join(folder, 'ports.json'), folder);
-    return (await prepare({ app, restarts: {}, around, ports, table })).templates['web'];
+    return (await prepare({ app, restarts: {}, context, ports, table })).templates['web'];
   },
 };
 

@@ -162,7 +162,7 @@ test('when the drain time is over users are let go at every router, before the i
   const answers = await Promise.all(pods.map((pod) => pod.drain()));
   assert.deepEqual(answers, [200, 200]);
   await leaving.crash();
-  for (const pod of pods) assert.ok(said(pod, /all users have been let go/), pod.lines.join());
+  for (const pod of pods) assert.ok(said(pod, /all users have been released/), pod.lines.join());
   const answered = clients.answered;
   await eventually('the load goes on', () => clients.answered > answered + 300);
   await clients.end();
@@ -231,7 +231,7 @@ test('who was let go is also let go by a worker that stops, whose connections cl
   await eventually('it is closed', async () => (await router.state()).services['login']?.epoch === epoch);
   const pod = await sidecar(router.host, 200);
   assert.equal(await pod.drain(), 200);
-  assert.ok(said(pod, /all users have been let go/));
+  assert.ok(said(pod, /all users have been released/));
   await leaving.crash();
   for (const ask of kept) assert.deepEqual(await request(ask), { status: 200, body: 'login-b' });
 });
@@ -276,11 +276,13 @@ soak('a router that does not answer holds the end back for ten seconds at most',
   });
   const pod = await sidecar(loopback(2), 200);
   assert.equal(await pod.drain(), 200);
-  assert.ok(said(pod, new RegExp(`ends although these have not let the users go: ${loopback(2)}`)));
+  assert.ok(
+    said(pod, new RegExp(`terminating although these routers have not released the users: ${loopback(2)}`)),
+  );
 });
 
 test('nobody waits for a router where nothing listens: it learns from the others when it starts', async () => {
   const pod = await sidecar(loopback(2), 200);
   assert.equal(await pod.drain(), 200);
-  assert.ok(said(pod, /all users have been let go/));
+  assert.ok(said(pod, /all users have been released/));
 });

@@ -40,7 +40,7 @@ const says = ({ lines }: ClusterRouter, pattern: RegExp): boolean => lines.some(
 
 test('a router without its Secret says so, and is ready as soon as it is there', async () => {
   const router = await shop.router(2);
-  await eventually('it says what it waits for', () => says(router, /waits for the Secret "shop-tls"/));
+  await eventually('it says what it waits for', () => says(router, /waiting for the Secret "shop-tls"/));
   assert.equal(await router.isReady(), false);
   shop.api.set(tlsSecret(SECRET, await makeCertificate('first')));
   await router.untilReady();
@@ -72,7 +72,7 @@ test('another Secret takes the place of the one before once it has a certificate
   await secureShop();
   const router = await shop.readyRouter(2);
   shop.secure('other-tls');
-  await eventually('it waits', () => says(router, /waits for the Secret "other-tls"/));
+  await eventually('it waits', () => says(router, /waiting for the Secret "other-tls"/));
   assert.equal(await shownCertificate(router.host, HTTPS), 'first');
   shop.api.set(tlsSecret('other-tls', await makeCertificate('other')));
   await eventually('it is shown', async () => (await shownCertificate(router.host, HTTPS)) === 'other');

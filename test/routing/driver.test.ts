@@ -63,7 +63,7 @@ test('an older table is refused, the one in force is left alone', async () => {
   await router.router.publishTable(second);
   await assert.rejects(router.router.publishTable(first), (error) => {
     assert.ok(error instanceof OperationError);
-    assert.match(error.message, /epoch 2 of login's owner table in force and does not go back to 1/);
+    assert.match(error.message, /epoch 2 of login's owner table and does not go back to 1/);
     return true;
   });
   assert.equal(await router.router.epoch('login'), 2);

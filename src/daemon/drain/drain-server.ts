@@ -10,6 +10,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createServer, type ServerResponse } from 'node:http';
 import { sleepOrThrow } from '../../base/sleep.ts';
+import type { Log } from '../../base/log.ts';
 import { askRelease, askSlots, askState } from './ask-routers.ts';
 import {
   heldBackFor,
@@ -23,8 +24,6 @@ export const DRAIN_PORT = 9000;
 const PAUSE = 500;
 const RELEASE_PAUSE = 200;
 const TERMINATION_POLL = 50;
-
-type Log = (text: string) => void;
 
 interface Drain {
   readonly settings: DrainSettings;
@@ -59,7 +58,7 @@ async function answerWhenDrained(drain: Drain, response: ServerResponse, signal:
     if (await drainedInTime(drain, over))
       drain.log('drained: no router has users here, and none sends new ones');
     else if (drain.settings.sessions !== undefined)
-      drain.log('the drain time is over: sessions are left here');
+      drain.log('the drain time is over: sessions are left here', 'warn');
     else await release(drain, over);
     response.end('drained\n');
   } catch (error) {
@@ -104,14 +103,18 @@ async function look(settings: DrainSettings, signal: AbortSignal): Promise<Found
  * Retries unresponsive routers for a while. The request is idempotent for those that have already released the users.
  */
 async function release({ settings, log }: Drain, signal: AbortSignal): Promise<void> {
-  log('the drain time is over: the routers let the users go');
+  log('the drain time is over: asking the routers to release the users', 'warn');
   const limit = AbortSignal.timeout(RELEASED_WITHIN);
   const either = AbortSignal.any([signal, limit]);
   for (;;) {
     const round = await askRelease(settings, either).catch(String);
     const open = typeof round === 'string' ? [round] : unanswered(round);
-    if (open.length === 0) return log('all users have been let go');
-    if (limit.aborted) return log(`ends although these have not let the users go: ${open.join(', ')}`);
+    if (open.length === 0) return log('all users have been released');
+    if (limit.aborted)
+      return log(
+        `terminating although these routers have not released the users: ${open.join(', ')}`,
+        'warn',
+      );
     await sleepOrThrow(RELEASE_PAUSE, either).catch(() => signal.throwIfAborted());
   }
 }

@@ -52,7 +52,7 @@ test('what is waited for is said', () => {
     describeRound(found({ '10.0.0.3': yes }, 5)),
     'router 10.0.0.3: 0 users; the instance has 5 slots',
   );
-  assert.equal(describeRound(found({})), 'no router is to be found');
+  assert.equal(describeRound(found({})), 'no router was found');
 });
 
 test('anything but a state is no answer', () => {

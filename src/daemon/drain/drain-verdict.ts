@@ -28,13 +28,13 @@ export function isDrained({ routers, slots }: Found, absent: number): boolean {
 
 /** Describes what the drain is waiting for, in one sentence. */
 export function describeRound({ routers, slots }: Found): string {
-  if (routers.size === 0) return 'no router is to be found';
+  if (routers.size === 0) return 'no router was found';
   const parts = [...routers].map(([router, answer]) => {
     if (answer === undefined) return `router ${router} does not answer`;
     const users = `${answer.users} ${answer.users === 1 ? 'user' : 'users'}`;
     return `router ${router}: ${answer.closed ? users : `${users}, and new ones may come`}`;
   });
-  if (slots === undefined) parts.push('the instance does not say what it has');
+  if (slots === undefined) parts.push('the instance does not report its slots');
   else if (slots > 0) parts.push(`the instance has ${slots} slots`);
   return parts.join('; ');
 }

@@ -42,7 +42,7 @@ export function askedRouter(parts: AskedParts): AskedRouter {
       };
     },
     async instance(service, name): Promise<InstanceState> {
-      if (!parts.isReady()) throw new OperationError('The router does not serve yet, or no more');
+      if (!parts.isReady()) throw new OperationError('The router is not ready or is shutting down');
       return instanceState(parts, service, name);
     },
     release,

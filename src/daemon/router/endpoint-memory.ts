@@ -66,16 +66,14 @@ export class EndpointMemory {
 
   /** Records the current view, and returns it with the tracked state applied. */
   recall(view: RouterView, { backends, released }: ToldByHaproxy, now: number): RecalledView {
-    this.#note(view, now);
-    this.#noteOwners(view);
-    this.#hear(released, now);
-    this.#judge(backends, now);
+    this.#record(view, now);
+    this.#recordOwners(view);
+    this.#applyPeerReleases(released, now);
+    this.#giveUpDead(backends, now);
     this.#freed = this.#freed.filter(({ until }) => until > now);
     return {
       ...view,
-      endpoints: new Map(
-        view.structure.backends.map(({ service }) => [service, this.#counting(service, now)]),
-      ),
+      endpoints: new Map(view.structure.backends.map(({ service }) => [service, this.#usable(service, now)])),
       freed: new Map(view.structure.backends.map(({ service }) => [service, this.#freedOf(service, now)])),
       released: this.#released(now),
       ...this.#tables.recall(view.tables, backends, now),
@@ -83,7 +81,7 @@ export class EndpointMemory {
     };
   }
 
-  #note({ endpoints }: RouterView, now: number): void {
+  #record({ endpoints }: RouterView, now: number): void {
     const listed = [...endpoints].flatMap(([service, found]) =>
       found.map((endpoint) => ({ service, endpoint })),
     );
@@ -100,7 +98,7 @@ export class EndpointMemory {
     }
   }
 
-  #noteOwners({ tables }: RouterView): void {
+  #recordOwners({ tables }: RouterView): void {
     for (const known of this.#known.values())
       known.isOwner = tables.get(known.service)?.owners.includes(known.endpoint.name) === true;
   }
@@ -114,7 +112,7 @@ export class EndpointMemory {
    * Applies the releases that peers have announced. An instance that is not seen terminating is only released once,
    * because it may come back.
    */
-  #hear(released: ReadonlySet<number>, now: number): void {
+  #applyPeerReleases(released: ReadonlySet<number>, now: number): void {
     for (const known of this.#known.values()) {
       if (!released.has(serverId(known.endpoint.uid))) continue;
       const isNews = known.releasedUntil === NEVER_SEEN.releasedUntil;
@@ -122,7 +120,7 @@ export class EndpointMemory {
     }
   }
 
-  #judge(backends: ToldByHaproxy['backends'], now: number): void {
+  #giveUpDead(backends: ToldByHaproxy['backends'], now: number): void {
     for (const known of this.#known.values()) {
       const { terminating, serving } = known.endpoint;
       const hasGone = terminating ? !serving : known.vanishedAt !== undefined && !known.isOwner;
@@ -140,7 +138,7 @@ export class EndpointMemory {
     return [...this.#known.values()].filter((known) => known.service === service);
   }
 
-  #counting(service: string, now: number): Endpoint[] {
+  #usable(service: string, now: number): Endpoint[] {
     return this.#of(service)
       .filter((known) => !isLost(known, now))
       .map(({ endpoint }) => endpoint);

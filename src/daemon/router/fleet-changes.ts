@@ -1,4 +1,5 @@
 /** Executes the steps of `planRouter`. The steps that also exist on a machine are delegated to `RouterChanges`. */
+import type { Log } from '../../base/log.ts';
 import type { RouterChanges } from '../../routing/router/router-changes.ts';
 import type { HaproxyRouter } from '../../routing/router/runtime/haproxy-router.ts';
 import { CommandRefused } from '../../routing/router/runtime/runtime-socket.ts';
@@ -10,20 +11,20 @@ export interface FleetChangesParts {
   readonly changes: RouterChanges;
   readonly haproxy: HaproxyRouter;
   readonly pins: SharedPins;
-  readonly log: (text: string) => void;
+  readonly log: Log;
   /** Called when a server's removal has finished or failed. */
   readonly onRemoved: () => void;
   readonly onError: (error: unknown, signal: AbortSignal) => void;
 }
 
 export class FleetChanges {
-  readonly #parts: FleetChangesParts;
+  readonly #deps: FleetChangesParts;
   readonly #leaving = new Set<string>();
   /** The certificate that HAProxy last rejected, which is not offered again. */
   #badCertificate: string | undefined;
 
-  constructor(parts: FleetChangesParts) {
-    this.#parts = parts;
+  constructor(deps: FleetChangesParts) {
+    this.#deps = deps;
   }
 
   /** The keys of the servers that are being removed. */
@@ -33,7 +34,7 @@ export class FleetChanges {
 
   /** Ignores `reload`, which the driver handles itself. */
   async apply(step: RouterStep, signal: AbortSignal): Promise<void> {
-    const { changes, haproxy, pins } = this.#parts;
+    const { changes, haproxy, pins } = this.#deps;
     switch (step.kind) {
       case 'reload':
         return;
@@ -57,20 +58,20 @@ export class FleetChanges {
 
   async renewCertificate({ structure, certificate }: RouterView, signal: AbortSignal): Promise<void> {
     if (structure.tls === undefined || certificate === undefined) return;
-    if ([this.#parts.changes.certificate, this.#badCertificate].includes(certificate.pem)) return;
+    if ([this.#deps.changes.certificate, this.#badCertificate].includes(certificate.pem)) return;
     this.#badCertificate = undefined;
-    await this.#parts.changes.renewCertificate(certificate.pem, signal).catch((error: unknown) => {
+    await this.#deps.changes.renewCertificate(certificate.pem, signal).catch((error: unknown) => {
       if (!(error instanceof CommandRefused)) throw error;
       this.#badCertificate = certificate.pem;
-      this.#parts.log(`keeps its certificate: ${error.reply}`);
+      this.#deps.log(`keeping the current certificate: ${error.reply}`, 'warn');
       throw error;
     });
-    this.#parts.log(`shows another certificate, until ${new Date(certificate.expires).toISOString()}`);
+    this.#deps.log(`loaded a new certificate, valid until ${new Date(certificate.expires).toISOString()}`);
   }
 
   /** Runs in the background, so that other steps do not wait for this server's requests. */
   #remove(service: string, name: string, signal: AbortSignal): void {
-    const { changes, onError, onRemoved } = this.#parts;
+    const { changes, onError, onRemoved } = this.#deps;
     const key = serverKey(service, name);
     this.#leaving.add(key);
     changes

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { haproxyArguments } from '../../routing/router/config/haproxy-config.ts';
 import { requireProgram } from '../../base/programs.ts';
+import type { Log, LogLevel } from '../../base/log.ts';
 
 export interface ProcessPlace {
   /** The folder with its maps. */
@@ -19,11 +20,11 @@ const END_TIMEOUT = 3_000;
 
 export class HaproxyProcess {
   readonly #place: ProcessPlace;
-  readonly #log: (text: string) => void;
+  readonly #log: Log;
   #child: ChildProcess | undefined;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(place: ProcessPlace, log: (text: string) => void) {
+  constructor(place: ProcessPlace, log: Log) {
     this.#place = place;
     this.#log = log;
   }
@@ -51,13 +52,14 @@ export class HaproxyProcess {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { PATH: searchPath },
     });
-    for (const output of [child.stdout, child.stderr]) createInterface(output).on('line', this.#log);
+    for (const output of [child.stdout, child.stderr])
+      createInterface(output).on('line', (line) => this.#log(line, levelOf(line)));
     this.#child = child;
     this.#ended = new Promise((resolve) => {
       const over = (how: string): void => {
         if (this.#child !== child) return;
         this.#child = undefined;
-        this.#log(`HAProxy ended: ${how}`);
+        this.#log(`HAProxy exited: ${how}`, how === 'code 0' ? 'info' : 'warn');
         resolve();
       };
       child.once('error', (error) => over(error.message));
@@ -97,4 +99,9 @@ export class HaproxyProcess {
     await Promise.race([this.#ended, promise]);
     clearTimeout(timer);
   }
+}
+
+/** HAProxy prefixes each line with its severity, but also uses `[WARNING]` for routine events such as a reload. */
+function levelOf(line: string): LogLevel {
+  return line.startsWith('[ALERT]') ? 'error' : 'info';
 }

@@ -1,5 +1,6 @@
 /** Creates watches on the real Kubernetes API from inside a pod. */
 import { messageOf } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
 import { inClusterConnection, type Environment } from '../../kube/connection.ts';
 import { Informer } from '../../kube/informer.ts';
 import { KubeClient } from '../../kube/kube-client.ts';
@@ -10,14 +11,10 @@ import type { WatchChoice, Watched, WatchObjects } from './router-source.ts';
 const DELAYS = { first: 100, most: 2_000 };
 
 /** @throws UserError outside of a pod */
-export async function kubeWatch(
-  env: Environment,
-  namespace: string,
-  log: (text: string) => void,
-): Promise<WatchObjects> {
+export async function kubeWatch(env: Environment, namespace: string, log: Log): Promise<WatchObjects> {
   const connection = await inClusterConnection(env);
   const client = new KubeClient(connection, { userAgent: 'holdfast-router', manager: 'holdfast-router' });
-  const onError = (error: unknown): void => log(messageOf(error));
+  const onError = (error: unknown): void => log(messageOf(error), 'warn');
   return <T extends KubeObject>(choice: WatchChoice, signal: AbortSignal): Watched<T> => {
     const pace = { delays: DELAYS };
     const informer = new Informer<T>(client, { ...choice, namespace, random: Math.random, onError, pace });

@@ -3,6 +3,7 @@
  * HAProxy requests a sync only once, at startup. So a new router waits until the others list it and are synced
  * themselves.
  */
+import { inUrl } from '../../base/host-and-port.ts';
 import { sleepOrThrow } from '../../base/sleep.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { routerState, TOKEN_HEADER, type RouterState } from '../../routing/router/router-state.ts';
@@ -56,9 +57,8 @@ async function stateOf(
   { token }: Introduction,
   signal: AbortSignal,
 ): Promise<RouterState | undefined> {
-  const at = host.includes(':') ? `[${host}]` : host;
   try {
-    const response = await fetch(`http://${at}:${PORTS.state}/state`, {
+    const response = await fetch(`http://${inUrl(host)}:${PORTS.state}/state`, {
       headers: { [TOKEN_HEADER]: await token() },
       signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_WITHIN)]),
     });

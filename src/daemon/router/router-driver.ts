@@ -12,6 +12,7 @@ import { RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
 import { SharedPins } from '../../routing/router/runtime/shared-pins.ts';
 import { failuresAfter, restartDelay } from '../../base/backoff.ts';
 import { requireProgram } from '../../base/programs.ts';
+import type { Log } from '../../base/log.ts';
 import { HaproxyProcess } from './haproxy-process.ts';
 import { EndpointMemory, type ToldByHaproxy } from './endpoint-memory.ts';
 import { knownIds, refusedInstances, routerStructure } from './haproxy-spec.ts';
@@ -51,24 +52,24 @@ export interface DriverParts {
   readonly settings: RouterSettings;
   readonly view: () => RouterView | undefined;
   readonly token: () => Promise<string>;
-  readonly log: (text: string) => void;
+  readonly log: Log;
 }
 
 export class RouterDriver {
   readonly haproxy: HaproxyRouter;
   readonly pins: SharedPins;
-  readonly #parts: DriverParts;
+  readonly #deps: DriverParts;
   readonly #process: HaproxyProcess;
   readonly #changes: RouterChanges;
   readonly #fleet: FleetChanges;
   readonly #strays: StrayPins;
-  readonly #memory = new EndpointMemory();
-  #news = Promise.withResolvers<void>();
+  readonly #endpoints = new EndpointMemory();
+  #wakeUp = Promise.withResolvers<void>();
   /** The servers that HAProxy last had, which a restarted HAProxy starts with. */
-  #had: ObservedRouter['backends'] = {};
+  #lastBackends: ObservedRouter['backends'] = {};
   #introduced = false;
   /** Whether the peers had stick-table entries when HAProxy was started. */
-  #hasLesson = false;
+  #peersHadEntries = false;
   #refused = '';
   #startedAt = 0;
   /** Since when a reload has been waiting until it can preserve the stick tables. */
@@ -78,10 +79,10 @@ export class RouterDriver {
   #complete = false;
   #ends = false;
 
-  constructor(parts: DriverParts) {
-    const socket = new RuntimeSocket(runtimeSocket(parts.settings));
-    const { folder, name, searchPath } = parts.settings;
-    this.#parts = parts;
+  constructor(deps: DriverParts) {
+    const socket = new RuntimeSocket(runtimeSocket(deps.settings));
+    const { folder, name, searchPath } = deps.settings;
+    this.#deps = deps;
     this.haproxy = new HaproxyRouter(socket);
     this.pins = new SharedPins(socket);
     const files = new RouterFiles(folder);
@@ -97,11 +98,11 @@ export class RouterDriver {
       changes: this.#changes,
       haproxy,
       pins,
-      log: parts.log,
+      log: deps.log,
       onRemoved: () => this.wake(),
       onError: (error, signal) => void this.#failed(error, signal),
     });
-    this.#process = new HaproxyProcess({ folder, config: files.config, name, searchPath }, parts.log);
+    this.#process = new HaproxyProcess({ folder, config: files.config, name, searchPath }, deps.log);
     this.#strays = new StrayPins(this.pins);
   }
 
@@ -111,17 +112,17 @@ export class RouterDriver {
 
   /** Starts the next iteration now, because something may have changed. */
   wake(): void {
-    this.#news.resolve();
+    this.#wakeUp.resolve();
   }
 
   /** Runs until the signal is aborted. HAProxy keeps running after that; see `finish`. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#news = Promise.withResolvers();
-      const rest = await this.#round(signal).catch((error: unknown) => this.#failed(error, signal));
+      this.#wakeUp = Promise.withResolvers();
+      const rest = await this.#reconcile(signal).catch((error: unknown) => this.#failed(error, signal));
       const over = new AbortController();
       const rested = sleepOrThrow(rest, AbortSignal.any([signal, over.signal]));
-      await Promise.race([this.#news.promise, rested.catch(() => undefined)]);
+      await Promise.race([this.#wakeUp.promise, rested.catch(() => undefined)]);
       over.abort();
     }
   }
@@ -133,10 +134,10 @@ export class RouterDriver {
    */
   async release(service: string, name: string): Promise<void> {
     const limit = AbortSignal.timeout(RELEASED_WITHIN);
-    this.#memory.release(service, name, performance.now());
+    this.#endpoints.release(service, name, performance.now());
     this.wake();
-    while (!(await this.#isLeft(service, name, limit))) {
-      if (limit.aborted) throw new OperationError(`The router has not let the users of ${name} go in time`);
+    while (!(await this.#isReleased(service, name, limit))) {
+      if (limit.aborted) throw new OperationError(`The router has not released the users of ${name} in time`);
       await sleep(SOON);
     }
   }
@@ -145,8 +146,8 @@ export class RouterDriver {
    * Returns whether the instance has no requests and no sticky session leads to it. An HAProxy that has not started yet
    * gets the release with its files.
    */
-  async #isLeft(service: string, name: string, signal: AbortSignal): Promise<boolean> {
-    if (!this.#process.isRunning) return this.#memory.hasReleased(service, name, performance.now());
+  async #isReleased(service: string, name: string, signal: AbortSignal): Promise<boolean> {
+    if (!this.#process.isRunning) return this.#endpoints.hasReleased(service, name, performance.now());
     const freed = await this.pins.freed(service, signal);
     const { backends } = await this.haproxy.observe(signal);
     const server = backends[service]?.servers.find((candidate) => candidate.name === name);
@@ -168,33 +169,33 @@ export class RouterDriver {
   }
 
   /** @returns the delay until the next iteration if nothing happens, in ms */
-  async #round(signal: AbortSignal): Promise<number> {
-    const seen = this.#parts.view();
+  async #reconcile(signal: AbortSignal): Promise<number> {
+    const seen = this.#deps.view();
     if (seen === undefined) return REST;
     if (!this.#process.isRunning) return this.#start(seen, signal);
     const running = await this.#observe(signal);
     if (running === undefined) return SOON;
-    return this.#bringAbout(this.#recall(seen, running), running, signal);
+    return this.#applyPlan(this.#recall(seen, running), running, signal);
   }
 
-  async #bringAbout(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
+  async #applyPlan(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
     const steps = planRouter(view, running);
     const reloads = steps[0]?.kind === 'reload';
     if (reloads && (await this.#mayReload(signal))) return this.#reload(view, signal);
     if (!reloads) this.#reloadAwaited = undefined;
     if (!reloads) await this.#changes.writeServers(this.#structure(view).spec);
     for (const step of steps) await this.#fleet.apply(step, signal);
-    return reloads ? SOON : this.#goOn(view, running, signal);
+    return reloads ? SOON : this.#afterPlan(view, running, signal);
   }
 
   /**
    * Does the remaining work once HAProxy is configured.
    * @returns the delay until the next iteration, in ms
    */
-  async #goOn(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
-    this.#tellRefused(refusedInstances(view, running.backends));
+  async #afterPlan(view: RecalledView, running: RunningRouter, signal: AbortSignal): Promise<number> {
+    this.#logCollisions(refusedInstances(view, running.backends));
     await this.#fleet.renewCertificate(view, signal);
-    this.#complete ||= (await this.#hasLearned(signal)) && !this.#waitsForOwners(view, running);
+    this.#complete ||= (await this.#isSynced(signal)) && !this.#waitsForOwners(view, running);
     if (!this.#complete || awaitsOwners(view, running)) return SOON;
     await this.#strays.sweep({ known: knownIds(view), freed: view.freed }, performance.now(), signal);
     return view.isUnsettled || doubtful(running).length > 0 ? SHORTLY : REST;
@@ -207,25 +208,25 @@ export class RouterDriver {
   }
 
   #recall(view: RouterView, told: ToldByHaproxy): RecalledView {
-    return this.#memory.recall(view, told, performance.now());
+    return this.#endpoints.recall(view, told, performance.now());
   }
 
   async #observe(signal: AbortSignal): Promise<RunningRouter | undefined> {
     const observed = await observeRunning(this.haproxy, this.pins, signal);
     if (observed === undefined) return undefined;
-    this.#had = observed.backends;
+    this.#lastBackends = observed.backends;
     return { ...observed, leaving: this.#fleet.leaving };
   }
 
   async #start(view: RouterView, signal: AbortSignal): Promise<number> {
     const wait = this.#startedAt + restartDelay(this.#failures) - performance.now();
     if (this.#failures > 0 && wait > 0) return wait;
-    const had = { backends: this.#had, released: NOBODY };
+    const had = { backends: this.#lastBackends, released: NOBODY };
     // The endpoints are recorded now, because a release request may arrive while the router waits for its peers.
     this.#recall(view, had);
     if (hasPins(view.structure)) await this.#introduce(signal);
-    else this.#hasLesson = false;
-    const current = this.#recall(this.#parts.view() ?? view, had);
+    else this.#peersHadEntries = false;
+    const current = this.#recall(this.#deps.view() ?? view, had);
     await this.#changes.writeStructure(this.#structure(current));
     this.#complete = false;
     this.#startedAt = performance.now();
@@ -241,16 +242,16 @@ export class RouterDriver {
   }
 
   async #introduce(signal: AbortSignal): Promise<void> {
-    const { settings, token, log } = this.#parts;
-    const peers = (): RouterView['peers'] => this.#parts.view()?.peers ?? [];
+    const { settings, token, log } = this.#deps;
+    const peers = (): RouterView['peers'] => this.#deps.view()?.peers ?? [];
     const within = this.#introduced ? KNOWN_AGAIN_WITHIN : KNOWN_WITHIN;
     const { strangers, havePins } = await untilPeersKnow(
       { self: settings.name, token, peers, within },
       signal,
     );
-    if (strangers.length > 0) log(`goes on without ${strangers.join(', ')}, which did not answer`);
+    if (strangers.length > 0) log(`starting without ${strangers.join(', ')}, which did not respond`, 'warn');
     this.#introduced = true;
-    this.#hasLesson = havePins;
+    this.#peersHadEntries = havePins;
   }
 
   /** A router without sticky sessions does not wait, because it has to reload soon after its start to add its peers. */
@@ -265,32 +266,32 @@ export class RouterDriver {
     const isPinning = (await this.pins.count(signal)) > 0;
     const structure = this.#structure(view);
     await this.#changes.reload(structure, signal);
-    this.#parts.log(`takes over ${structure.spec.generation}`);
+    this.#deps.log(`reloaded with generation ${structure.spec.generation}`);
     // A worker that had not synced passes nothing on. It had no entries either, so the new one need not wait.
     if (!learned && !isPinning) await this.pins.declareKnown(signal);
     return 0;
   }
 
   #structure(view: RecalledView): RouterStructure {
-    return routerStructure(this.#parts.settings, view, { present: this.#had, ends: this.#ends });
+    return routerStructure(this.#deps.settings, view, { present: this.#lastBackends, ends: this.#ends });
   }
 
   /** If the peers have only just started themselves, HAProxy would wait 5 s for a sync that never comes. */
-  async #hasLearned(signal: AbortSignal): Promise<boolean> {
-    if (this.#hasLesson) return (await this.pins.peers(signal)).learned;
+  async #isSynced(signal: AbortSignal): Promise<boolean> {
+    if (this.#peersHadEntries) return (await this.pins.peers(signal)).learned;
     await this.pins.declareKnown(signal);
     return true;
   }
 
-  #tellRefused(instances: readonly string[]): void {
+  #logCollisions(instances: readonly string[]): void {
     const refused = instances.join(', ');
     if (refused !== '' && refused !== this.#refused)
-      this.#parts.log(`cannot route to ${refused}: another instance has the same id; delete the pod`);
+      this.#deps.log(`cannot route to ${refused}: another instance has the same id; delete the pod`, 'error');
     this.#refused = refused;
   }
 
   #failed(error: unknown, signal: AbortSignal): number {
-    if (!signal.aborted) this.#parts.log(messageOf(error));
+    if (!signal.aborted) this.#deps.log(messageOf(error), 'error');
     return AGAIN;
   }
 }

@@ -5,6 +5,7 @@
  */
 import { messageOf } from '../../base/errors.ts';
 import { defined } from '../../base/defined.ts';
+import type { Log } from '../../base/log.ts';
 import { RESOURCE_TYPES, type KubeObject, type ResourceType } from '../../kube/kube-object.ts';
 import { APP_LABEL, namesOf } from '../../platform/kubernetes/objects/names.ts';
 import type { OwnerTable } from '../../routing/owner-table.ts';
@@ -59,11 +60,11 @@ export interface SourceParts {
   readonly watch: WatchObjects;
   /** Called after any change. */
   readonly changed: () => void;
-  readonly log: (text: string) => void;
+  readonly log: Log;
 }
 
 export class RouterSource {
-  readonly #parts: SourceParts;
+  readonly #deps: SourceParts;
   readonly #signal: AbortSignal;
   readonly #slices: Watched<EndpointSlice>;
   readonly #owners = new Map<string, OwnersWatch>();
@@ -71,33 +72,33 @@ export class RouterSource {
   readonly #tables = new Map<string, OwnerTable>();
   #published: PublishedStructure | undefined;
   /** The last structure whose table watches have all synced and whose certificate is available. */
-  #inForce: PublishedStructure | undefined;
+  #active: PublishedStructure | undefined;
 
-  constructor(parts: SourceParts, signal: AbortSignal) {
-    this.#parts = parts;
+  constructor(deps: SourceParts, signal: AbortSignal) {
+    this.#deps = deps;
     this.#signal = signal;
-    const labelSelector = `${APP_LABEL}=${parts.settings.app}`;
+    const labelSelector = `${APP_LABEL}=${deps.settings.app}`;
     this.#slices = this.#follow(
       { type: RESOURCE_TYPES.EndpointSlice, labelSelector },
       signal,
       () => undefined,
     );
-    const { routing } = namesOf(parts.settings.app);
+    const { routing } = namesOf(deps.settings.app);
     this.#follow<ConfigMap>(configMap(routing), signal, (object) => this.#readStructure(object));
   }
 
   /** Returns undefined until every watch has synced once. */
   view(): RouterView | undefined {
-    if (this.#published !== undefined && this.#isKnown(this.#published)) this.#inForce = this.#published;
-    if (this.#inForce === undefined || !this.#slices.hasSynced) return undefined;
-    const { app, address, name } = this.#parts.settings;
+    if (this.#published !== undefined && this.#isKnown(this.#published)) this.#active = this.#published;
+    if (this.#active === undefined || !this.#slices.hasSynced) return undefined;
+    const { app, address, name } = this.#deps.settings;
     const slices = this.#slices.all();
-    const endpoints = this.#inForce.backends.map(({ service }) => {
+    const endpoints = this.#active.backends.map(({ service }) => {
       const choice = { service: namesOf(app).service(service), address };
       return [service, endpointsOf(slices, choice)] as const;
     });
     return {
-      structure: this.#inForce,
+      structure: this.#active,
       ...defined({ certificate: this.#secret?.certificate }),
       tables: this.#tables,
       endpoints: new Map(endpoints),
@@ -110,7 +111,7 @@ export class RouterSource {
     signal: AbortSignal,
     read: (object: T | undefined) => void,
   ): Watched<T> {
-    const { watch, changed } = this.#parts;
+    const { watch, changed } = this.#deps;
     const watched = watch<T>(choice, signal);
     watched.onChange((_key, object) => {
       read(object);
@@ -124,7 +125,7 @@ export class RouterSource {
   #readStructure(object: ConfigMap | undefined): void {
     const text = object?.data?.[STRUCTURE_KEY];
     if (text === undefined) return;
-    const structure = this.#judged(() => decodeStructure(text));
+    const structure = this.#parseOrLog(() => decodeStructure(text));
     if (structure === undefined) return;
     this.#published = structure;
     const stateful = structure.backends.filter((b) => b.stateful !== undefined).map((b) => b.service);
@@ -143,7 +144,7 @@ export class RouterSource {
     if (this.#owners.has(service)) return;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#signal, over.signal]);
-    const choice = configMap(namesOf(this.#parts.settings.app).owners(service));
+    const choice = configMap(namesOf(this.#deps.settings.app).owners(service));
     const watched = this.#follow<ConfigMap>(choice, signal, (object) => this.#readTable(service, object));
     this.#owners.set(service, { watched, end: () => over.abort() });
   }
@@ -163,9 +164,9 @@ export class RouterSource {
     const choice = { type: RESOURCE_TYPES.Secret, fieldSelector: `metadata.name=${secret}` };
     const signal = AbortSignal.any([this.#signal, over.signal]);
     const watched = this.#follow<TlsSecret>(choice, signal, (object) => this.#readSecret(watch, object));
-    const { log } = this.#parts;
+    const { log } = this.#deps;
     const tell = (): void => {
-      if (watched.all().length === 0) log(`waits for the Secret "${secret}" with the certificate`);
+      if (watched.all().length === 0) log(`waiting for the Secret "${secret}" with the certificate`, 'warn');
     };
     watched.synced.then(tell, () => undefined);
   }
@@ -173,14 +174,14 @@ export class RouterSource {
   /** The last good certificate is kept if the Secret is unusable or deleted. */
   #readSecret(watch: SecretWatch, object: TlsSecret | undefined): void {
     if (object === undefined) return;
-    const certificate = this.#judged(() => certificateOf(object));
+    const certificate = this.#parseOrLog(() => certificateOf(object));
     if (certificate !== undefined) watch.certificate = certificate;
   }
 
   #readTable(service: string, object: ConfigMap | undefined): void {
     const text = object?.data?.[TABLE_KEY];
     if (text === undefined) return;
-    const table = this.#judged(() => decodeTableText(text));
+    const table = this.#parseOrLog(() => decodeTableText(text));
     if (table === undefined || table.epoch <= (this.#tables.get(service)?.epoch ?? 0)) return;
     this.#tables.set(service, table);
   }
@@ -194,11 +195,11 @@ export class RouterSource {
   }
 
   /** Logs unreadable data, so that the caller keeps the previous value. */
-  #judged<T>(read: () => T): T | undefined {
+  #parseOrLog<T>(read: () => T): T | undefined {
     try {
       return read();
     } catch (error) {
-      this.#parts.log(messageOf(error));
+      this.#deps.log(messageOf(error), 'error');
       return undefined;
     }
   }

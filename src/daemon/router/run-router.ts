@@ -3,6 +3,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import { createAdaptorServer } from '@hono/node-server';
 import { sleep } from '../../base/sleep.ts';
+import type { Log } from '../../base/log.ts';
 import { PORTS } from '../../platform/kubernetes/objects/names.ts';
 import { askedRouter } from './asked-router.ts';
 import { RouterDriver } from './router-driver.ts';
@@ -24,7 +25,7 @@ const FINISH_WITHIN = 4_000;
 export interface RouterRun {
   readonly settings: RouterSettings;
   readonly watch: WatchObjects;
-  readonly log: (text: string) => void;
+  readonly log: Log;
   /** Aborted to start a graceful shutdown. */
   readonly interrupted: AbortSignal;
   /** Aborted to stop immediately. */
@@ -50,7 +51,7 @@ export async function runRouter({ settings, watch, log, interrupted, hurried }: 
   const driving = driver.run(rounds.signal);
   try {
     await aborted(interrupted);
-    log(`ends: serves for another ${settings.grace / 1_000} s, then sends its clients elsewhere`);
+    log(`shutting down: serving for another ${settings.grace / 1_000} s, then draining client connections`);
     await sleep(settings.grace, hurried);
     await driver.sendAway(LEAVE_WITHIN, hurried);
   } finally {

@@ -19,7 +19,7 @@ export interface PinIds {
 
 export class StrayPins {
   readonly #pins: SharedPins;
-  #lookedAt = 0;
+  #scannedAt = 0;
   /** The unknown ids from the last scan, by service. */
   #found: ReadonlyMap<string, ReadonlySet<number>> = new Map();
 
@@ -33,15 +33,15 @@ export class StrayPins {
     for (const service of known.keys()) {
       for (const id of freed.get(service) ?? []) await this.#pins.clear(service, id, signal);
     }
-    if (now - this.#lookedAt < LOOK_EVERY) return;
-    this.#lookedAt = now;
+    if (now - this.#scannedAt < LOOK_EVERY) return;
+    this.#scannedAt = now;
     const found = new Map<string, ReadonlySet<number>>();
-    for (const [service, ids] of known) found.set(service, await this.#look(service, ids, signal));
+    for (const [service, ids] of known) found.set(service, await this.#scan(service, ids, signal));
     this.#found = found;
   }
 
   /** @returns the unknown ids that were not cleared in this scan */
-  async #look(service: string, known: readonly number[], signal: AbortSignal): Promise<ReadonlySet<number>> {
+  async #scan(service: string, known: readonly number[], signal: AbortSignal): Promise<ReadonlySet<number>> {
     const strays = await this.#pins.strays(service, known, signal);
     const before = this.#found.get(service);
     for (const id of strays) {

@@ -75,7 +75,7 @@ test('nothing is written by a controller that does not lead any more', async () 
   app.tables([stored(table(4), '17')]);
   await assert.rejects(
     app.apply(publish(table(5)), () => assert.fail('it was written')),
-    /another controller may lead/,
+    /may no longer be the leader/,
   );
 });
 

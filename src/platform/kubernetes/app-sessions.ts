@@ -75,9 +75,9 @@ export interface AppSessionsParts {
 }
 
 export class AppSessions {
-  readonly #parts: AppSessionsParts;
+  readonly #deps: AppSessionsParts;
   readonly #watch = new SessionWatch();
-  readonly #work: HandOverWork;
+  readonly #coordinator: HandOverWork;
   /** Notices immediately when a process dies. */
   readonly #connections = new ConnectionWatch(() => void this.pulse());
   /** The newest known table of each service. */
@@ -85,18 +85,18 @@ export class AppSessions {
   /** The tables that the current reconciliation planned with. */
   #planned: ReadonlyMap<string, Stored> = new Map();
   #tokens: SessionInput['tokens'] = {};
-  #listened: readonly ListenedPod[] = [];
+  #polled: readonly ListenedPod[] = [];
   readonly #members = new MemberFates();
   /** A digest of the instances' responses at the last reconciliation. */
-  #known = '';
+  #lastDigest = '';
   #isUnsettled = false;
 
-  constructor(parts: AppSessionsParts) {
-    this.#parts = parts;
-    this.#work = new HandOverWork({
+  constructor(deps: AppSessionsParts) {
+    this.#deps = deps;
+    this.#coordinator = new HandOverWork({
       token: (service) => Promise.resolve(this.#token(service)),
       storedForm: encodeCompact,
-      urls: (service) => this.#listened.filter((one) => one.service === service).map(({ url }) => url),
+      urls: (service) => this.#polled.filter((one) => one.service === service).map(({ url }) => url),
     });
   }
 
@@ -132,16 +132,16 @@ export class AppSessions {
   /** Adds each instance's reported session state to its observation, and reports the handoffs in progress. */
   async observe({ instances, pods, tokens }: SessionInput): Promise<SeenSessions> {
     this.#tokens = tokens;
-    this.#listened = instances.flatMap((instance) => listenedTo(instance, tokens[instance.service]));
-    this.#follow();
-    const heard = await this.#listen();
-    this.#known = digestOf(heard);
+    this.#polled = instances.flatMap((instance) => listenedTo(instance, tokens[instance.service]));
+    this.#watchConnections();
+    const heard = await this.#poll();
+    this.#lastDigest = digestOf(heard);
     const members = [...this.#stored.values()].flatMap((stored) => membersOf(stored));
     this.#members.note(heard, pods, members);
     const known = instances.map((instance) => stillThere(instance, heard.get(instance.id)));
     const present = new Set(known.filter(({ state }) => state !== 'dead').map(({ id }) => id));
     const services = Object.keys(tokens);
-    const fates = new Map(
+    const liveness = new Map(
       services.map((service) => {
         const members = membersOf(this.#planned.get(service));
         return [service, this.#members.of(members, pods, present)];
@@ -149,16 +149,16 @@ export class AppSessions {
     );
     const seen = known.map((instance) => {
       const about = heard.get(instance.id);
-      const ofService = fates.get(instance.service);
+      const ofService = liveness.get(instance.service);
       if (about === undefined || ofService === undefined) return instance;
       const session = sessionOf(instance, about, ofService);
       return session === undefined ? instance : { ...instance, session };
     });
     for (const [service, { table }] of this.#stored)
-      if (isCopied(table)) this.#work.giveWay(service, leavingMembers(table, seen));
-    const handOvers = [...fates].map(([service, ofService]) => {
+      if (isCopied(table)) this.#coordinator.giveWay(service, leavingMembers(table, seen));
+    const handOvers = [...liveness].map(([service, ofService]) => {
       const missing = this.#members.missing(ofService, seen);
-      const activity = this.#work.activity(service);
+      const activity = this.#coordinator.activity(service);
       // A reconciliation must not plan anything if another table has become active since it started.
       const isBusy = activity.isBusy || this.#stored.get(service) !== this.#planned.get(service);
       return [service, { ...activity, isBusy, missing }] as const;
@@ -182,27 +182,27 @@ export class AppSessions {
     switch (step.kind) {
       case 'publish-table':
         if (!isCopied(step.table)) return;
-        this.#work.interrupt(step.table.service);
-        this.#goOn((await this.#work.publish(step.table, this.#store(step, write)))());
+        this.#coordinator.interrupt(step.table.service);
+        this.#inBackground((await this.#coordinator.publish(step.table, this.#store(step, write)))());
         return;
       case 'tell-table':
-        return this.#tell(step.service, step.id);
+        return this.#sendTable(step.service, step.id);
       case 'hand-over': {
         const inForce = this.#planned.get(step.service)?.table;
         if (!isCopied(inForce) || inForce.epoch !== step.epoch - 1) return;
-        this.#goOn(this.#work.handOver(step, inForce, this.#store(step, write)));
+        this.#inBackground(this.#coordinator.handOver(step, inForce, this.#store(step, write)));
       }
     }
   }
 
-  #tell(service: string, id: string): void {
+  #sendTable(service: string, id: string): void {
     const table = this.#stored.get(service)?.table;
-    const url = this.#listened.find((one) => one.id === id)?.url;
-    if (isCopied(table) && url !== undefined) this.#goOn(this.#work.tell(table, url));
+    const url = this.#polled.find((one) => one.id === id)?.url;
+    if (isCopied(table) && url !== undefined) this.#inBackground(this.#coordinator.tell(table, url));
   }
 
-  #goOn(work: Promise<void>): void {
-    const { onError, wake } = this.#parts;
+  #inBackground(work: Promise<void>): void {
+    const { onError, wake } = this.#deps;
     const over = work.catch(async (error: unknown) => {
       onError(error);
       await sleep(AGAIN_MS, undefined, { ref: false });
@@ -219,7 +219,7 @@ export class AppSessions {
     const service = isHandOver ? step.service : step.table.service;
     let from = this.#planned.get(service);
     return async ({ table, stored }) => {
-      if (!this.#parts.mayAct()) throw new OperationError('another controller may lead by now');
+      if (!this.#deps.mayAct()) throw new OperationError('this controller may no longer be the leader');
       const version = await write({ table, reason: step.reason, ...defined({ stored }) }, from?.version);
       from = { table, version, writtenAt: performance.now() };
       const known = this.#stored.get(service)?.table.epoch ?? 0;
@@ -227,8 +227,8 @@ export class AppSessions {
     };
   }
 
-  #follow(): void {
-    const places = this.#listened.map(({ life, host }) => [life, { host, port: PORTS.sessions }] as const);
+  #watchConnections(): void {
+    const places = this.#polled.map(({ life, host }) => [life, { host, port: PORTS.sessions }] as const);
     this.#connections.follow(new Map(places));
   }
 
@@ -238,13 +238,13 @@ export class AppSessions {
    */
   async end(): Promise<void> {
     const giveUp = performance.now() + ENDING_MS;
-    while (this.#listened.length > 0 && performance.now() < giveUp) {
-      const heard = await this.#listen();
+    while (this.#polled.length > 0 && performance.now() < giveUp) {
+      const heard = await this.#poll();
       const isOver = ({ id }: ListenedPod): boolean => {
         const { answer, isRefused = false } = heard.get(id) ?? {};
         return isRefused || answer?.leaving === true;
       };
-      if (this.#listened.every(isOver)) {
+      if (this.#polled.every(isOver)) {
         await this.#release();
         break;
       }
@@ -257,7 +257,7 @@ export class AppSessions {
   async #release(): Promise<void> {
     const released = [...this.#stored.values()].map(async ({ table }) => {
       if (!isCopied(table)) return;
-      const told = await this.#work.publish(tableOfNobody(table), () => Promise.resolve());
+      const told = await this.#coordinator.publish(tableOfNobody(table), () => Promise.resolve());
       await told();
     });
     await Promise.allSettled(released);
@@ -265,20 +265,20 @@ export class AppSessions {
 
   /** Closes the connections to the instances. */
   close(): void {
-    this.#listened = [];
-    this.#follow();
+    this.#polled = [];
+    this.#watchConnections();
   }
 
   /** Polls the instances between reconciliations, and requests one when a response has changed. */
   async pulse(): Promise<void> {
-    if (this.#listened.length === 0) return;
-    this.#follow();
-    if (digestOf(await this.#listen()) !== this.#known) this.#parts.wake();
+    if (this.#polled.length === 0) return;
+    this.#watchConnections();
+    if (digestOf(await this.#poll()) !== this.#lastDigest) this.#deps.wake();
   }
 
-  #listen(): Promise<ReadonlyMap<string, Heard>> {
+  #poll(): Promise<ReadonlyMap<string, Heard>> {
     const newest = (service: string): number => this.#stored.get(service)?.table.epoch ?? 0;
-    return this.#watch.listen(this.#listened.map((one) => ({ ...one, newest: () => newest(one.service) })));
+    return this.#watch.listen(this.#polled.map((one) => ({ ...one, newest: () => newest(one.service) })));
   }
 
   /** The delay after which a reconciliation is due even without an event, in ms. */

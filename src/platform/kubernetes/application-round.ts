@@ -53,11 +53,11 @@ export interface PartsSurroundings {
 }
 
 /** @param object the current App object */
-export async function roundParts(around: PartsSurroundings, object: AppObject): Promise<RoundParts> {
-  const { client, cache, loadLooks, sessions, agents, probes, ...shared } = around;
+export async function roundParts(context: PartsSurroundings, object: AppObject): Promise<RoundParts> {
+  const { client, cache, loadLooks, sessions, agents, probes, ...shared } = context;
   const { name, namespace = '' } = object.metadata;
   const key = `${namespace}/${name}`;
-  const computed = around.computed.of(key);
+  const computed = context.computed.of(key);
   const wanted = wantedOf(object, computed);
   const app = wanted instanceof UserError ? undefined : wanted;
   const view = cache.view();

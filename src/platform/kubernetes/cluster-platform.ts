@@ -110,10 +110,10 @@ export class ClusterPlatform {
     if (app.database !== undefined && app.database.topology !== 'external')
       requireSameName(databaseNameIn(this.#input.view, this.#ref()), app.database.name);
     const { accepted = app } = this.#input;
-    const around = { ...this.#surroundings(), isBeingReleased: accepted !== app };
+    const context = { ...this.#renderContext(), isBeingReleased: accepted !== app };
     const prepared = {
       app,
-      ...this.#input.computed.rendered(app, around),
+      ...this.#input.computed.rendered(app, context),
       ...migrationsOf(app),
     };
     this.#prepared.set(app, prepared);
@@ -138,7 +138,7 @@ export class ClusterPlatform {
       agent: this.#input.agent,
       probes: this.#input.probes,
       databaseReady: appCondition(object, 'DatabaseReady'),
-      certificateProblem: certificateProblem((inForce ?? wanted).app, this.#surroundings().secret, now()),
+      certificateProblem: certificateProblem((inForce ?? wanted).app, this.#renderContext().secret, now()),
       sessions,
       loadLooks,
       computed: this.#input.computed,
@@ -210,7 +210,7 @@ export class ClusterPlatform {
     return { namespace: this.#namespace, name: this.#name };
   }
 
-  #surroundings(): Surroundings {
+  #renderContext(): Surroundings {
     const { view, images, ipv6, object, scale, restarts, random, userSecrets } = this.#input;
     const namespace = this.#namespace;
     return {

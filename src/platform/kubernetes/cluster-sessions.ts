@@ -12,11 +12,11 @@ export interface ClusterSessionsParts {
 }
 
 export class ClusterSessions {
-  readonly #parts: ClusterSessionsParts;
+  readonly #deps: ClusterSessionsParts;
   readonly #apps = new Map<string, AppSessions>();
 
-  constructor(parts: ClusterSessionsParts) {
-    this.#parts = parts;
+  constructor(deps: ClusterSessionsParts) {
+    this.#deps = deps;
   }
 
   /** Polls until the signal is aborted. */
@@ -34,7 +34,7 @@ export class ClusterSessions {
 
   /** @param app `namespace/name` */
   of(app: string): AppSessions {
-    const { wake, mayAct, onError } = this.#parts;
+    const { wake, mayAct, onError } = this.#deps;
     const known = this.#apps.get(app);
     if (known !== undefined) return known;
     const sessions = new AppSessions({

@@ -114,7 +114,8 @@ export class ClusterWrites {
     readonly name: string;
     readonly part: string;
   }): Promise<void> {
-    if (object === 'Pod') return part === 'database' ? this.#database.endServer(name) : this.#giveUp(name);
+    if (object === 'Pod')
+      return part === 'database' ? this.#database.deleteServerPod(name) : this.#markPodFailed(name);
     const kind = OWNED_KINDS.find((candidate) => candidate === object);
     if (kind === undefined) return;
     const ref = { namespace: this.#namespace, name };
@@ -128,7 +129,7 @@ export class ClusterWrites {
   }
 
   /** Marks a pod on an unreachable node as failed, as Kubernetes does once the node is deleted. */
-  async #giveUp(name: string): Promise<void> {
+  async #markPodFailed(name: string): Promise<void> {
     const { view, client } = this.#input;
     const ref = { namespace: this.#namespace, name };
     const pod = view.get('Pod', ref);

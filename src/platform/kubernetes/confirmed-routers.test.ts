@@ -32,7 +32,7 @@ function asking(
 
 test('a router is asked until it works as expected, and then no more', async () => {
   const ask = asking(new ConfirmedRouters());
-  const lack = ['a does not have the routes in force yet'];
+  const lack = ['a has not loaded the current routes yet'];
   assert.deepEqual(await ask('two', [router('a')], 'one'), [lack, ['a']]);
   assert.deepEqual(await ask('two', [router('a')], 'one'), [lack, ['a']]);
   assert.deepEqual(await ask('two', [router('a')]), [[], ['a']]);

@@ -24,7 +24,7 @@ export class DatabaseTurns {
     if (database.trial === undefined) this.#follow(app, database.state === 'ready');
     if (database.trial?.state !== 'passed') return database;
     const other = this.#take(app, now);
-    const reason = `the database of ${other ?? ''} is being replaced; they change one after the other`;
+    const reason = `the database of ${other ?? ''} is being replaced; databases are replaced one at a time`;
     return { ...database, ...defined({ held: other === undefined ? undefined : reason }) };
   }
 

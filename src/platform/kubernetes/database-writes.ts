@@ -39,11 +39,11 @@ export class DatabaseWrites {
     inForce: ClusterPrepared,
   ): Promise<boolean> {
     const { successor } = verdictOf(wanted.app, this.#input.view, this.#ref);
-    if (object === 'Pod') await this.#handOverAccounts(name);
-    else if (object === 'PersistentVolumeClaim') await this.#mendClaim(name, wanted);
-    else if (object === 'Job') await this.#try(wanted, inForce);
+    if (object === 'Pod') await this.#refreshAccounts(name);
+    else if (object === 'PersistentVolumeClaim') await this.#patchClaim(name, wanted);
+    else if (object === 'Job') await this.#createPreflightJob(wanted, inForce);
     else if (object === 'ConfigMap' && name === namesOf(this.#ref.name).database && successor !== undefined)
-      await this.#askToFollow(successor);
+      await this.#requestSwitchover(successor);
     else return false;
     return true;
   }
@@ -55,20 +55,20 @@ export class DatabaseWrites {
   async replace(next: Manifest, live: KubeObject | undefined): Promise<boolean> {
     if (live === undefined || !isAnotherSet(next, live)) return false;
     const [more, less] = [replicasOf(live), replicasOf(next)];
-    if (more > less) await this.#endServers(live, less);
+    if (more > less) await this.#scaleDown(live, less);
     else await this.#replaceSet(live);
     return true;
   }
 
   /** Creates the preflight Job, once for each desired server configuration. */
-  async #try(wanted: ClusterPrepared, inForce: ClusterPrepared): Promise<void> {
+  async #createPreflightJob(wanted: ClusterPrepared, inForce: ClusterPrepared): Promise<void> {
     const { view, object, client } = this.#input;
     const job = trialJob({ view, ...this.#ref, wanted, inForce }, ownerOf(object));
     if (job !== undefined && view.get('Job', job.metadata) === undefined) await client.create(job);
   }
 
   /** Requests a switchover to `successor`. */
-  async #askToFollow(successor: string): Promise<void> {
+  async #requestSwitchover(successor: string): Promise<void> {
     const { client, view } = this.#input;
     const lease = leaseOf(view, this.#ref);
     const store = new ConfigMapLease({ client, ...this.#ref, name: namesOf(this.#ref.name).database });
@@ -77,7 +77,7 @@ export class DatabaseWrites {
   }
 
   /** Scales down first, so that the server that remains is not changed while the others are still running. */
-  async #endServers(live: KubeObject, replicas: number): Promise<void> {
+  async #scaleDown(live: KubeObject, replicas: number): Promise<void> {
     const patch = { metadata: versionOf(live), spec: { replicas } };
     await this.#input.client.mergePatch(RESOURCE_TYPES.StatefulSet, live.metadata, patch);
   }
@@ -93,7 +93,7 @@ export class DatabaseWrites {
     await this.#input.client.remove(RESOURCE_TYPES.StatefulSet, metadata, options);
   }
 
-  async #mendClaim(name: string, { app }: ClusterPrepared): Promise<void> {
+  async #patchClaim(name: string, { app }: ClusterPrepared): Promise<void> {
     const { view, client } = this.#input;
     const ref = { namespace: this.#ref.namespace, name };
     const claim = view.get<PersistentVolumeClaim>('PersistentVolumeClaim', ref);
@@ -106,7 +106,7 @@ export class DatabaseWrites {
   }
 
   /** Changing a pod's annotations makes the kubelet refresh its mounted Secrets now instead of up to a minute later. */
-  async #handOverAccounts(name: string): Promise<void> {
+  async #refreshAccounts(name: string): Promise<void> {
     const { view, client } = this.#input;
     const ref = { namespace: this.#ref.namespace, name };
     const pod = view.get('Pod', ref);
@@ -121,7 +121,7 @@ export class DatabaseWrites {
   }
 
   /** Deletes a server's pod, which the StatefulSet then recreates. A primary does a switchover before it stops. */
-  async endServer(name: string): Promise<void> {
+  async deleteServerPod(name: string): Promise<void> {
     const ref = { namespace: this.#ref.namespace, name };
     const { uid } = this.#input.view.get('Pod', ref)?.metadata ?? {};
     if (uid !== undefined) await this.#input.client.remove(RESOURCE_TYPES.Pod, ref, { uid });

@@ -23,7 +23,7 @@ export interface KnownApp {
 export class EndingNamespaces {
   readonly #options: EndingNamespacesOptions;
   /** The UID of each paused App and the end of its pause, by key. */
-  readonly #resting = new Map<string, { readonly uid: string; readonly until: number }>();
+  readonly #paused = new Map<string, { readonly uid: string; readonly until: number }>();
 
   constructor(options: EndingNamespacesOptions) {
     this.#options = options;
@@ -35,16 +35,16 @@ export class EndingNamespaces {
    */
   async look({ key, uid }: KnownApp, look: () => Promise<number | undefined>): Promise<number | undefined> {
     const { now, tell } = this.#options;
-    const resting = this.#resting.get(key);
-    const isKnown = resting !== undefined && resting.uid === uid;
-    if (isKnown && resting.until > now()) return resting.until - now();
-    this.#resting.delete(key);
+    const paused = this.#paused.get(key);
+    const isKnown = paused !== undefined && paused.uid === uid;
+    if (isKnown && paused.until > now()) return paused.until - now();
+    this.#paused.delete(key);
     try {
       return await look();
     } catch (error) {
       if (uid === undefined || !isNamespaceEnding(error)) throw error;
       if (!isKnown) tell(key);
-      this.#resting.set(key, { uid, until: now() + REST });
+      this.#paused.set(key, { uid, until: now() + REST });
       return REST;
     }
   }

@@ -6,12 +6,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Surroundings } from './objects/application-objects.ts';
 
 /** Returns whether a recorded read gives the same result in this context. */
-type Holds = (around: Surroundings) => boolean;
+type Holds = (context: Surroundings) => boolean;
 
 interface Kept<Result> {
   readonly result: Result;
   readonly values: string;
-  readonly asked: readonly Holds[];
+  readonly reads: readonly Holds[];
 }
 
 /** Makes the compiler check that every function of the context is tracked. */
@@ -20,42 +20,42 @@ type FunctionKeys = {
 }[keyof Surroundings];
 
 export class KeptRendering<Result> {
-  readonly #render: (around: Surroundings) => Result;
-  #kept: readonly Kept<Result>[] = [];
+  readonly #render: (context: Surroundings) => Result;
+  #cached: readonly Kept<Result>[] = [];
 
   /** @param render must read everything that can change from the context that it is given */
-  constructor(render: (around: Surroundings) => Result) {
+  constructor(render: (context: Surroundings) => Result) {
     this.#render = render;
   }
 
   /** @param values the context without its functions, serialized */
-  in(around: Surroundings, values: string): Result {
-    const known = this.#kept.find(
-      (one) => one.values === values && one.asked.every((holds) => holds(around)),
+  in(context: Surroundings, values: string): Result {
+    const known = this.#cached.find(
+      (one) => one.values === values && one.reads.every((holds) => holds(context)),
     );
     if (known !== undefined) return known.result;
-    const asked: Holds[] = [];
-    let isByChance = false;
-    const noted = <Answer>(ask: (of: Surroundings) => Answer): Answer => {
-      const answer = ask(around);
-      asked.push((now) => isDeepStrictEqual(ask(now), answer));
+    const reads: Holds[] = [];
+    let isRandom = false;
+    const recorded = <Answer>(ask: (of: Surroundings) => Answer): Answer => {
+      const answer = ask(context);
+      reads.push((now) => isDeepStrictEqual(ask(now), answer));
       return answer;
     };
     // A result with random values is not cached, so they are generated again until they have been stored.
     const byChance = (made: string): string => {
-      isByChance = true;
+      isRandom = true;
       return made;
     };
     const watched: Pick<Surroundings, FunctionKeys> = {
-      count: (service) => noted(({ count }) => count(service)),
-      secret: (name) => noted(({ secret }) => secret(name)),
-      deployed: (service) => noted(({ deployed }) => deployed(service)),
-      random: (bytes) => byChance(around.random(bytes)),
-      certificate: () => byChance(around.certificate()),
+      count: (service) => recorded(({ count }) => count(service)),
+      secret: (name) => recorded(({ secret }) => secret(name)),
+      deployed: (service) => recorded(({ deployed }) => deployed(service)),
+      random: (bytes) => byChance(context.random(bytes)),
+      certificate: () => byChance(context.certificate()),
     };
-    const result = this.#render({ ...around, ...watched });
+    const result = this.#render({ ...context, ...watched });
     // The previous result is kept too, because a rollback returns to it.
-    if (!isByChance) this.#kept = [{ result, values, asked }, ...this.#kept.slice(0, 1)];
+    if (!isRandom) this.#cached = [{ result, values, reads }, ...this.#cached.slice(0, 1)];
     return result;
   }
 }

@@ -19,9 +19,9 @@ type Answer = NonNullable<Heard['answer']>;
 
 export class MemberFates {
   /** The last sighting of each run id. */
-  readonly #lives = new Map<string, HeardLife>();
+  readonly #sightings = new Map<string, HeardLife>();
   /** The last response from each pod, by UID, which is used to recognize a new response. */
-  readonly #answers = new Map<string, Answer>();
+  readonly #lastResponses = new Map<string, Answer>();
   /** Since when each missing member has been missing, by run id. */
   readonly #missing = new Map<string, number>();
 
@@ -33,35 +33,35 @@ export class MemberFates {
     for (const pod of pods) {
       const answer = answerOf(pod.metadata.name, heard.get(pod.metadata.name));
       const uid = pod.metadata.uid ?? '';
-      if (answer === undefined || answer === this.#answers.get(uid)) continue;
+      if (answer === undefined || answer === this.#lastResponses.get(uid)) continue;
       const heardAt = performance.now();
-      this.#lives.set(answer.incarnation, { uid, restarts: this.#restartsOf(pod, answer), heardAt });
-      this.#answers.set(uid, answer);
+      this.#sightings.set(answer.incarnation, { uid, restarts: this.#restartsOf(pod, answer), heardAt });
+      this.#lastResponses.set(uid, answer);
     }
     const uids = new Set(pods.map(({ metadata }) => metadata.uid ?? ''));
-    for (const uid of this.#answers.keys()) if (!uids.has(uid)) this.#answers.delete(uid);
+    for (const uid of this.#lastResponses.keys()) if (!uids.has(uid)) this.#lastResponses.delete(uid);
     this.#forgetAllBut(
-      new Set([...members, ...this.#answers.values()].map(({ incarnation }) => incarnation)),
+      new Set([...members, ...this.#lastResponses.values()].map(({ incarnation }) => incarnation)),
     );
   }
 
   /** A new run id in the same pod implies a restart, even if the API server has not reported it yet. */
   #restartsOf(pod: Pod, { incarnation }: Answer): number {
     const restarts = serviceContainer(pod)?.restartCount ?? 0;
-    const before = this.#answers.get(pod.metadata.uid ?? '')?.incarnation ?? '';
-    const last = this.#lives.get(before);
+    const before = this.#lastResponses.get(pod.metadata.uid ?? '')?.incarnation ?? '';
+    const last = this.#sightings.get(before);
     return last === undefined || before === incarnation ? restarts : Math.max(restarts, last.restarts + 1);
   }
 
   #forgetAllBut(named: ReadonlySet<string>): void {
-    for (const known of [this.#lives, this.#missing])
+    for (const known of [this.#sightings, this.#missing])
       for (const incarnation of known.keys()) if (!named.has(incarnation)) known.delete(incarnation);
   }
 
   /** @param present the ids of the instances that are not dead */
   of(members: readonly Member[], pods: readonly Pod[], present: ReadonlySet<string>): Fates {
-    const latest = new Map([...this.#answers].map(([uid, { incarnation }]) => [uid, incarnation]));
-    const input = { members, pods, present, lives: this.#lives, latest, now: performance.now() };
+    const latest = new Map([...this.#lastResponses].map(([uid, { incarnation }]) => [uid, incarnation]));
+    const input = { members, pods, present, lives: this.#sightings, latest, now: performance.now() };
     return { members, byIncarnation: fatesOf(input) };
   }
 

@@ -135,9 +135,9 @@ export function historyOf(memory: ConfigMap | undefined): readonly PastRelease[]
  * @param apps the desired and the active application
  */
 export function scaleOf(object: AppObject, apps: readonly (App | undefined)[]): Record<string, number> {
-  const wishes = mapIn(object.metadata.annotations?.[ANNOTATIONS.scale]);
-  const valid = Object.entries(wishes).flatMap(([name, wish]) => {
-    const { count, min, max } = (wish ?? {}) as Partial<ScaleWish>;
+  const overrides = mapIn(object.metadata.annotations?.[ANNOTATIONS.scale]);
+  const valid = Object.entries(overrides).flatMap(([name, override]) => {
+    const { count, min, max } = (override ?? {}) as Partial<ScaleWish>;
     const services = apps.flatMap((app) => app?.services.find((service) => service.name === name) ?? []);
     const holds = services.some(({ instances }) => instances.min === min && instances.max === max);
     return holds && Number.isInteger(count) ? [[name, count] as const] : [];

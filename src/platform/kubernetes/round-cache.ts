@@ -29,14 +29,14 @@ const TABLES = 3;
 /** Each layer is cached separately, because a change to one rarely affects the others. */
 function layersOf(app: App) {
   return {
-    foundation: new KeptRendering((around) => foundation(app, around)),
-    services: new KeptRendering((around) => ({
-      objects: serviceLayer(app, around),
-      templates: templates(app, around),
+    foundation: new KeptRendering((context) => foundation(app, context)),
+    services: new KeptRendering((context) => ({
+      objects: serviceLayer(app, context),
+      templates: templates(app, context),
     })),
-    routers: new KeptRendering((around) => ({
-      objects: routerLayer(app, around),
-      structure: routingStructure(app, around.namespace).generation,
+    routers: new KeptRendering((context) => ({
+      objects: routerLayer(app, context),
+      structure: routingStructure(app, context.namespace).generation,
     })),
   };
 }
@@ -75,14 +75,14 @@ export class RoundCache {
   };
 
   /** @throws UserError when the application refers to something that the cluster lacks */
-  rendered(app: App, around: Surroundings): Pick<ClusterPrepared, 'objects' | 'templates' | 'structure'> {
+  rendered(app: App, context: Surroundings): Pick<ClusterPrepared, 'objects' | 'templates' | 'structure'> {
     const layers = this.#layers.get(app) ?? layersOf(app);
     this.#layers.set(app, layers);
     // Serializing drops the functions, which are tracked separately.
-    const values = JSON.stringify(around);
-    const base = layers.foundation.in(around, values);
-    const services = layers.services.in(around, values);
-    const routers = layers.routers.in(around, values);
+    const values = JSON.stringify(context);
+    const base = layers.foundation.in(context, values);
+    const services = layers.services.in(context, values);
+    const routers = layers.routers.in(context, values);
     return {
       objects: [...base, ...services.objects, ...routers.objects],
       templates: services.templates,

@@ -17,11 +17,11 @@ export function scaleAnnotations(
   counts: Readonly<Record<string, number>>,
 ): Annotations {
   const wanted = { ...scaleOf(object, [app]), ...counts };
-  const wishes = Object.entries(wanted).map(([name, count]): [string, ScaleWish] => [
+  const overrides = Object.entries(wanted).map(([name, count]): [string, ScaleWish] => [
     name,
     { count, ...requireWithinBounds(app, name, count) },
   ]);
-  return { [ANNOTATIONS.scale]: JSON.stringify(Object.fromEntries(wishes)) };
+  return { [ANNOTATIONS.scale]: JSON.stringify(Object.fromEntries(overrides)) };
 }
 
 /** @throws UserError for an unknown service */

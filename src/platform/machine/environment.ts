@@ -27,11 +27,11 @@ type Environment = Readonly<Record<string, string>>;
 export async function resolveEnvironment(
   app: App,
   service: Service,
-  around: Surroundings,
+  context: Surroundings,
 ): Promise<Environment> {
   const entries = Object.entries(service.env).map(async ([name, source]): Promise<[string, string]> => [
     name,
-    environmentValue(await resolveValue(source, { name, service, app, around }), service.name, name),
+    environmentValue(await resolveValue(source, { name, service, app, context }), service.name, name),
   ]);
   return Object.fromEntries(await Promise.all(entries));
 }
@@ -40,7 +40,9 @@ export async function resolveEnvironment(
 function environmentValue(value: string, service: string, name: string): string {
   const where = `services.${service}.env.${name}`;
   if (value.includes('\0'))
-    throw new UserError(`${where}: the value has a zero byte, which no variable can have`);
+    throw new UserError(
+      `${where}: the value contains a zero byte, which an environment variable cannot hold`,
+    );
   if (Buffer.byteLength(value) <= LONGEST_VALUE) return value;
   throw new UserError(
     `${where}: the value has more than ${LONGEST_VALUE} bytes; let the service read a file instead`,
@@ -51,13 +53,13 @@ interface Place {
   readonly name: string;
   readonly service: Service;
   readonly app: App;
-  readonly around: Surroundings;
+  readonly context: Surroundings;
 }
 
 async function resolveValue(source: ValueSource, place: Place): Promise<string> {
   const where = `services.${place.service.name}.env.${place.name}`;
   if (source.kind === 'generate')
-    return generatedSecret(place.around.state, `${place.service.name}/${place.name}`, source.bytes);
+    return generatedSecret(place.context.state, `${place.service.name}/${place.name}`, source.bytes);
   if (source.kind === 'service') {
     const other = place.app.services.find((service) => service.name === source.service);
     const value = other?.env[source.key];
@@ -65,20 +67,20 @@ async function resolveValue(source: ValueSource, place: Place): Promise<string> 
       throw new UserError(`${where}: the service "${source.service}" has no ${source.key}`);
     return resolveValue(value, { ...place, name: source.key, service: other });
   }
-  return resolveSource(source, where, place.around);
+  return resolveSource(source, where, place.context);
 }
 
 /** Resolves a value that does not depend on a service. `where` is its key in the file, for error messages. */
 export async function resolveSource(
   source: Exclude<ValueSource, { kind: 'generate' | 'service' }>,
   where: string,
-  around: Surroundings,
+  context: Surroundings,
 ): Promise<string> {
   switch (source.kind) {
     case 'value':
       return source.value;
     case 'from': {
-      const value = around.shell[source.variable];
+      const value = context.shell[source.variable];
       if (value === undefined)
         throw new UserError(
           `${where}: the variable ${source.variable} is not set in this shell; set it and try again`,
@@ -86,9 +88,9 @@ export async function resolveSource(
       return value;
     }
     case 'file':
-      return fileValue(join(around.folder, source.path), where);
+      return fileValue(join(context.folder, source.path), where);
     case 'secret':
-      return userSecret(around.state, source.secret, source.key);
+      return userSecret(context.state, source.secret, source.key);
   }
 }
 

@@ -8,8 +8,8 @@ import { resolveSource, type Surroundings } from './environment.ts';
  * Returns the URL, which contains a password.
  * @throws UserError when it is not available
  */
-export function externalUrl({ url }: ExternalDatabase, around: Surroundings): Promise<string> {
-  return resolve(url, 'database.url', around);
+export function externalUrl({ url }: ExternalDatabase, context: Surroundings): Promise<string> {
+  return resolve(url, 'database.url', context);
 }
 
 /**
@@ -18,13 +18,13 @@ export function externalUrl({ url }: ExternalDatabase, around: Surroundings): Pr
  */
 export async function replicaUrlsOf(
   { replicas }: ExternalDatabase,
-  around: Surroundings,
+  context: Surroundings,
 ): Promise<readonly string[]> {
-  return replicas === undefined ? [] : separateUrls(await resolve(replicas, 'database.replicas', around));
+  return replicas === undefined ? [] : separateUrls(await resolve(replicas, 'database.replicas', context));
 }
 
-function resolve(source: ValueSource, where: string, around: Surroundings): Promise<string> {
+function resolve(source: ValueSource, where: string, context: Surroundings): Promise<string> {
   if (source.kind === 'generate' || source.kind === 'service')
-    throw new UserError(`${where}: it is about your own server: take value, from, file or secret`);
-  return resolveSource(source, where, around);
+    throw new UserError(`${where}: an external server needs one of value, from, file or secret`);
+  return resolveSource(source, where, context);
 }

@@ -34,14 +34,14 @@ export class HealthWatch {
   readonly #address: { host: string; port: number };
   #health: Health;
   readonly #onChange: () => void;
-  readonly #pace: Pace;
+  readonly #intervals: Pace;
   readonly #end = new AbortController();
   #report: HealthReport = { hung: false, since: Date.now() };
   #wasReady = false;
   #readyMisses = 0;
   #liveMisses = 0;
   /** When the liveness path was last probed, in ms since the epoch. */
-  #askedForLife = 0;
+  #lastLivenessProbe = 0;
 
   constructor(
     address: { host: string; port: number },
@@ -52,7 +52,7 @@ export class HealthWatch {
     this.#address = address;
     this.#health = health;
     this.#onChange = onChange;
-    this.#pace = pace;
+    this.#intervals = pace;
     void this.#run();
   }
 
@@ -73,15 +73,15 @@ export class HealthWatch {
   async #run(): Promise<void> {
     const { signal } = this.#end;
     while (!signal.aborted) {
-      await this.#look();
-      const pause = this.#wasReady ? this.#pace.ready : this.#pace.starting;
+      await this.#probe();
+      const pause = this.#wasReady ? this.#intervals.ready : this.#intervals.starting;
       await sleep(pause, signal, { ref: false });
     }
   }
 
-  async #look(): Promise<void> {
+  async #probe(): Promise<void> {
     const unready = await probe(this.#address, this.#health.ready, this.#health);
-    const dead = this.#asksForLife(unready) ? await this.#askForLife() : undefined;
+    const dead = this.#isLivenessDue(unready) ? await this.#probeLiveness() : undefined;
     if (this.#end.signal.aborted) return;
     this.#readyMisses = unready === undefined ? 0 : this.#readyMisses + 1;
     this.#liveMisses = dead === undefined ? 0 : this.#liveMisses + 1;
@@ -92,14 +92,14 @@ export class HealthWatch {
    * An instance that passes its readiness probe is almost certainly alive, so its liveness is probed rarely. Otherwise
    * it is probed every time.
    */
-  #asksForLife(unready: string | undefined): boolean {
-    const due = Date.now() - this.#askedForLife >= this.#pace.live;
+  #isLivenessDue(unready: string | undefined): boolean {
+    const due = Date.now() - this.#lastLivenessProbe >= this.#intervals.live;
     return due || unready !== undefined || this.#liveMisses > 0;
   }
 
-  async #askForLife(): Promise<string | undefined> {
+  async #probeLiveness(): Promise<string | undefined> {
     const { live } = this.#health;
-    this.#askedForLife = Date.now();
+    this.#lastLivenessProbe = Date.now();
     return live === undefined ? undefined : probe(this.#address, live, this.#health);
   }
 

@@ -38,7 +38,7 @@ function problemOf(
   if (state === 'ready') return undefined;
   if (state === 'dead') return record.exit;
   if (state === 'stopping') return record.stopReason;
-  const before = record.lastExit === undefined ? undefined : `started again after: ${record.lastExit}`;
+  const before = record.lastExit === undefined ? undefined : `restarted after: ${record.lastExit}`;
   return health?.problem ?? before;
 }
 

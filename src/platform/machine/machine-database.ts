@@ -55,7 +55,7 @@ export class MachineDatabase {
   readonly #record: MachineRecord;
   readonly #guard: DataGuard;
   #prepared: PreparedDatabase = { topology: 'none' };
-  #elsewhere: ServerWatch | undefined;
+  #external: ServerWatch | undefined;
   readonly #members: MachineMembers;
 
   /**
@@ -82,10 +82,10 @@ export class MachineDatabase {
   async takeControl(): Promise<void> {
     await this.#record.adopt();
     await migrateLayout(this.#state, !this.#members.isRunning);
-    void this.#keepUp(this.#end.signal);
+    void this.#maintain(this.#end.signal);
   }
 
-  async #keepUp(signal: AbortSignal): Promise<void> {
+  async #maintain(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       // A failure here is retried, and the next server start reports it.
       await this.#upkeep().catch(() => undefined);
@@ -108,14 +108,14 @@ export class MachineDatabase {
     if (!isDeepStrictEqual(prepared, this.#prepared)) {
       this.#prepared = prepared;
       this.#server.change();
-      this.#elsewhere?.beginAnew();
+      this.#external?.beginAnew();
     }
     switch (prepared.topology) {
       case 'none':
         return { state: 'none' };
       case 'external':
-        this.#elsewhere ??= this.#watchElsewhere();
-        return { ...this.#elsewhere.state, address: prepared.address };
+        this.#external ??= this.#watchExternal();
+        return { ...this.#external.state, address: prepared.address };
       case 'single': {
         const warnings = volumeWarnings(await volumeOf(this.#state.database));
         const member = await this.#single(prepared.port);
@@ -201,10 +201,10 @@ export class MachineDatabase {
       const files = await readAccountFiles(join(this.#state.generated, 'database'));
       return { ...this.#prepared, accounts: renewed(this.#prepared.accounts, files) };
     }
-    throw new OperationError('the application has no database of its own');
+    throw new OperationError('the application has no managed database');
   }
 
-  #watchElsewhere(): ServerWatch {
+  #watchExternal(): ServerWatch {
     const ask: Ask = async (signal) => {
       if (this.#prepared.topology !== 'external') return undefined;
       const answer = await probeDatabase(this.#prepared.url, PROBE_TIMEOUT, signal);

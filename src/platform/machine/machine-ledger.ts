@@ -19,7 +19,7 @@ const ANSWER_TIMEOUT = 2_000;
 const STOP_TIMEOUT = 5_000;
 
 export class MachineLedger {
-  readonly #parts: DatabaseParts;
+  readonly #deps: DatabaseParts;
   readonly #onChange: () => void;
   readonly #end = new AbortController();
   #watch: ServerWatch | undefined;
@@ -28,20 +28,20 @@ export class MachineLedger {
   /** Whether the ledger has halted because a log was altered. Only the user can resolve that. */
   #isHalted = false;
 
-  constructor(parts: DatabaseParts, onChange: () => void) {
-    this.#parts = parts;
+  constructor(deps: DatabaseParts, onChange: () => void) {
+    this.#deps = deps;
     this.#onChange = onChange;
   }
 
   /** @param prepared undefined for an application without a ledger */
   observe(prepared: PreparedLedger | undefined): LedgerObservation | undefined {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     const record = table.get(LEDGER);
     // The process creates this folder after its tables.
-    const hasTables = existsSync(ledgerFiles(this.#parts.state).checkpoints);
+    const hasTables = existsSync(ledgerFiles(this.#deps.state).checkpoints);
     if (record === undefined) return prepared && { state: 'absent', hasTables };
     const life = { ...record, exit: `the ledger's process: ${record.exit ?? 'ended'}` };
-    const { state, problem } = serverState(life, this.#answer(record.mark), Date.now());
+    const { state, problem } = serverState(life, this.#lastProbe(record.mark), Date.now());
     const isRunning = table.isRunning(LEDGER);
     return {
       state: isRunning && this.#isHalted ? 'failed' : state,
@@ -53,7 +53,7 @@ export class MachineLedger {
   }
 
   async start(prepared: PreparedLedger | undefined): Promise<void> {
-    const { table, state, searchPath } = this.#parts;
+    const { table, state, searchPath } = this.#deps;
     if (prepared === undefined) return;
     if (table.isRunning(LEDGER)) {
       if (table.get(LEDGER)?.template === templateOf(prepared)) return;
@@ -89,7 +89,7 @@ export class MachineLedger {
   /** Stops the process and deletes its record. The ledger's data stays. */
   async stop(hurry?: AbortSignal): Promise<void> {
     await this.#endProcess(hurry);
-    await this.#parts.table.forget(LEDGER);
+    await this.#deps.table.forget(LEDGER);
   }
 
   close(): void {
@@ -97,30 +97,30 @@ export class MachineLedger {
   }
 
   async #endProcess(hurry: AbortSignal = this.#end.signal): Promise<void> {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     table.signal(LEDGER, 'SIGTERM');
     await table.untilEnded(LEDGER, STOP_TIMEOUT, hurry);
   }
 
-  #answer(mark: string): ServerState | undefined {
+  #lastProbe(mark: string): ServerState | undefined {
     if (this.#watched !== mark) {
       this.#watched = mark;
       this.#isHalted = false;
       this.#watch?.beginAnew();
     }
-    this.#watch ??= new ServerWatch((signal) => this.#ask(signal), this.#onChange, this.#end.signal);
+    this.#watch ??= new ServerWatch((signal) => this.#probe(signal), this.#onChange, this.#end.signal);
     return this.#watch.state;
   }
 
-  async #ask(signal: AbortSignal): Promise<ServerState> {
-    const record = this.#parts.table.get(LEDGER);
+  async #probe(signal: AbortSignal): Promise<ServerState> {
+    const record = this.#deps.table.get(LEDGER);
     try {
       const limit = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_TIMEOUT)]);
       const response = await fetch(`http://${LEDGER_HOST}:${record?.port}/state`, { signal: limit });
       const { state, problem } = (await response.json()) as { state: string; problem?: string };
       this.#isHalted = state === 'halted';
       if (!response.ok) return { state: 'unready', ...defined({ problem }) };
-      if (record?.readyAt === undefined) await this.#parts.table.update(LEDGER, { readyAt: Date.now() });
+      if (record?.readyAt === undefined) await this.#deps.table.update(LEDGER, { readyAt: Date.now() });
       return { state: 'ready' };
     } catch {
       return { state: 'unready' };

@@ -17,11 +17,11 @@ export interface LoadSources {
 
 export class MachineLoad {
   readonly #sources: LoadSources;
-  readonly #looks: LoadLooks;
+  readonly #sampler: LoadLooks;
 
   constructor(sources: LoadSources) {
     this.#sources = sources;
-    this.#looks = new LoadLooks(sources.now);
+    this.#sampler = new LoadLooks(sources.now);
   }
 
   /** Returns the latest sample, or undefined if no service is autoscaled. */
@@ -33,11 +33,11 @@ export class MachineLoad {
     const followers = services.filter(followsLoad);
     if (followers.length === 0) return undefined;
     const ready = instances.filter(({ state }) => state === 'ready');
-    return this.#looks.newest(async () => {
+    return this.#sampler.newest(async () => {
       // Without the router all instances are idle, which says nothing about demand.
       if (router.state !== 'ready') return undefined;
       try {
-        const looked = followers.map((service) => this.#look(service, ready, router));
+        const looked = followers.map((service) => this.#sample(service, ready, router));
         return {
           instances: new Map((await Promise.all(looked)).flat()),
           processors: availableParallelism(),
@@ -49,7 +49,7 @@ export class MachineLoad {
     });
   }
 
-  async #look(
+  async #sample(
     service: Service,
     ready: readonly InstanceObservation[],
     router: RouterObservation,

@@ -49,7 +49,7 @@ const BROKEN_AFTER = 10_000;
 const POLL = 20;
 
 export class MachineMembers {
-  readonly #parts: DatabaseParts;
+  readonly #deps: DatabaseParts;
   readonly #onChange: () => void;
   readonly #signal: AbortSignal;
   readonly #client = new MemberClient();
@@ -59,8 +59,8 @@ export class MachineMembers {
   readonly #readyAt = new Map<string, number>();
   #prepared: PreparedMembers | undefined;
 
-  constructor(parts: DatabaseParts, onChange: () => void, signal: AbortSignal) {
-    this.#parts = parts;
+  constructor(deps: DatabaseParts, onChange: () => void, signal: AbortSignal) {
+    this.#deps = deps;
     this.#onChange = onChange;
     this.#signal = signal;
   }
@@ -68,7 +68,7 @@ export class MachineMembers {
   async observe(prepared: PreparedMembers): Promise<DatabaseObservation> {
     this.#prepared = prepared;
     const members = prepared.members.map((member) => this.#member(member));
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     const missing = [
       ...(table.isRunning(DATABASE_PROXY) ? [] : [DATABASE_PROXY]),
       ...(await this.#outdated(prepared, members)),
@@ -95,7 +95,7 @@ export class MachineMembers {
    * them.
    */
   async #outdated(prepared: PreparedMembers, members: readonly DatabaseMember[]): Promise<string[]> {
-    const { table, state: folder } = this.#parts;
+    const { table, state: folder } = this.#deps;
     const wanted = [{ id: DATABASE_PROXY, state: 'ready' }, ...members];
     const surplus = table.all().filter(({ id }) => this.#isAgent(id) && wanted.every((one) => one.id !== id));
     const all = [
@@ -125,19 +125,19 @@ export class MachineMembers {
    */
   #isNew(id: string): boolean {
     const { knows } = [...this.#states.values()].find(({ role }) => role === 'primary') ?? {};
-    return !(knows?.includes(id) ?? existsSync(serverPaths(memberFolder(this.#parts.state, id)).data));
+    return !(knows?.includes(id) ?? existsSync(serverPaths(memberFolder(this.#deps.state, id)).data));
   }
 
   async start(id: string): Promise<void> {
     const prepared = this.#prepared;
     if (prepared === undefined || this.#isCurrent(id, prepared)) return;
     // A former single server or an outdated agent is stopped, and its data is reused.
-    if (this.#parts.table.isRunning(id)) await this.#end(id, this.#signal);
-    keepLayout(this.#parts.state);
-    if (id === DATABASE_PROXY) return startProxy(this.#parts, prepared);
+    if (this.#deps.table.isRunning(id)) await this.#end(id, this.#signal);
+    keepLayout(this.#deps.state);
+    if (id === DATABASE_PROXY) return startProxy(this.#deps, prepared);
     const member = prepared.members.find((candidate) => candidate.id === id);
     this.#watches.get(id)?.beginAnew();
-    if (member !== undefined) await startAgent(this.#parts, member, prepared);
+    if (member !== undefined) await startAgent(this.#deps, member, prepared);
   }
 
   /** The member that last reported being the primary with a responding server. */
@@ -147,7 +147,7 @@ export class MachineMembers {
 
   /** Whether any agent or the proxy is running. */
   get isRunning(): boolean {
-    return this.#parts.table.all().some(({ id }) => this.#isAgent(id));
+    return this.#deps.table.all().some(({ id }) => this.#isAgent(id));
   }
 
   /**
@@ -156,7 +156,7 @@ export class MachineMembers {
    */
   async leaveToFirst(hurry: AbortSignal): Promise<void> {
     if (!this.isRunning) return;
-    const store = new FileLeaseStore(leaseFolder(this.#parts.state));
+    const store = new FileLeaseStore(leaseFolder(this.#deps.state));
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(HAND_OVER_TIMEOUT)]);
     for (
       let lease = await store.read();
@@ -170,14 +170,14 @@ export class MachineMembers {
     const { primary } = await store.read();
     if (this.isRunning || primary !== DATABASE)
       throw new OperationError(
-        `${DATABASE} can't go on alone yet: ${primary ?? 'another server'} takes the writes`,
+        `${DATABASE} cannot continue as a single server yet: ${primary ?? 'another server'} is still the primary`,
       );
   }
 
   /** Stops the replicas before the primary, so that the primary's last writes are acknowledged. */
   async stop(hurry: AbortSignal): Promise<void> {
     if (!this.isRunning) return;
-    const { table, state } = this.#parts;
+    const { table, state } = this.#deps;
     const running = table.all().filter(({ id }) => this.#isAgent(id));
     const store = new FileLeaseStore(leaseFolder(state));
     const { primary } = await store.read();
@@ -185,7 +185,7 @@ export class MachineMembers {
       Promise.all(running.filter(({ id }) => isDue(id)).map(({ id }) => this.#end(id, hurry)));
     await end((id) => id === DATABASE_PROXY);
     await end((id) => id !== DATABASE_PROXY && id !== primary);
-    await this.#forgetStandby(store);
+    await this.#removeStandby(store);
     await end((id) => id === primary);
   }
 
@@ -193,7 +193,7 @@ export class MachineMembers {
    * Removes a stopped standby from the lease, because it would otherwise be promoted at the next start. It lacks the
    * primary's last heartbeat, so the primary would then need a re-clone. It stays in the lease if the primary is down.
    */
-  async #forgetStandby(store: FileLeaseStore): Promise<void> {
+  async #removeStandby(store: FileLeaseStore): Promise<void> {
     for (;;) {
       const lease = await store.read();
       const { primary, standby, state } = lease;
@@ -204,17 +204,17 @@ export class MachineMembers {
   }
 
   #isAgent(id: string): boolean {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     const record = table.get(id);
     return table.isRunning(id) && record !== undefined && isOfAgent(record);
   }
 
   #isCurrent(id: string, prepared: PreparedMembers): boolean {
-    return this.#isAgent(id) && this.#parts.table.get(id)?.template === templateOf(id, prepared);
+    return this.#isAgent(id) && this.#deps.table.get(id)?.template === templateOf(id, prepared);
   }
 
   #member({ id, port }: MemberSettings): DatabaseMember {
-    const record = this.#parts.table.get(id);
+    const record = this.#deps.table.get(id);
     const about = { id, address: `${HOST}:${port}`, role: 'replica' } as const;
     if (record === undefined || !isOfAgent(record)) return { ...about, state: 'absent' };
     const watch = this.#watches.get(id) ?? this.#watch(id);
@@ -231,13 +231,13 @@ export class MachineMembers {
   }
 
   #watch(id: string): ServerWatch {
-    const watch = new ServerWatch(() => this.#ask(id), this.#onChange, this.#signal);
+    const watch = new ServerWatch(() => this.#probe(id), this.#onChange, this.#signal);
     this.#watches.set(id, watch);
     return watch;
   }
 
   /** Fetches a server's health and role from its agent. */
-  async #ask(id: string): Promise<ServerState | undefined> {
+  async #probe(id: string): Promise<ServerState | undefined> {
     const member = this.#prepared?.members.find((candidate) => candidate.id === id);
     if (member === undefined || !this.#isAgent(id)) {
       this.#states.delete(id);
@@ -258,7 +258,7 @@ export class MachineMembers {
 
   async #stateOf(member: MemberSettings): Promise<MemberState> {
     const isPlain = member.identity !== undefined && (await hasStartedPlainly(member.identity));
-    const accounts = join(this.#parts.state.generated, 'database');
+    const accounts = join(this.#deps.state.generated, 'database');
     const certificate = isPlain ? undefined : await groupCertificate(accounts);
     const { body } = await this.#client.get(member, {
       path: '/member',
@@ -270,7 +270,7 @@ export class MachineMembers {
 
   /** Only the agent is signalled, because it shuts its server down itself. */
   async #end(id: string, hurry: AbortSignal): Promise<void> {
-    const { table } = this.#parts;
+    const { table } = this.#deps;
     table.signalLeader(id, 'SIGTERM');
     const limit = AbortSignal.any([hurry, AbortSignal.timeout(SHUTDOWN_TIMEOUT)]);
     while (table.isRunning(id)) {

@@ -119,7 +119,7 @@ export class MachineMigrations {
       this.#onChange();
     };
     const phase = extent === 'expand' ? { phase: extent } : {};
-    const done = await this.#tried(async (signal) => {
+    const done = await this.#attempt(async (signal) => {
       await requireOpenWay(source, standing, signal);
       return this.#migrate({ ...source, ...phase, progress });
     });
@@ -143,7 +143,7 @@ export class MachineMigrations {
       this.#last = { ...about, state: 'running', progress: describeProgress(event) };
       this.#onChange();
     };
-    const done = await this.#tried((signal) =>
+    const done = await this.#attempt((signal) =>
       runMigrationCommand(command, this.#place, { signal, progress, timeout: () => this.#timeout }),
     );
     if (done === undefined) this.#contract = { set: command.id, state: 'none', files: [] };
@@ -159,7 +159,7 @@ export class MachineMigrations {
       this.#contract = { ...about, state: 'running', progress: describeProgress(event) };
       this.#onChange();
     };
-    const done = await this.#tried(() => this.#migrate({ ...source, phase: 'contract', progress }));
+    const done = await this.#attempt(() => this.#migrate({ ...source, phase: 'contract', progress }));
     if ('problem' in done) {
       this.#contract = { ...about, ...done };
       return;
@@ -174,7 +174,7 @@ export class MachineMigrations {
     return runMigrations({ ...run, signal: this.#end.signal, shadow: this.#shadow });
   }
 
-  async #tried<Report>(work: (signal: AbortSignal) => Promise<Report>): Promise<Report | Failure> {
+  async #attempt<Report>(work: (signal: AbortSignal) => Promise<Report>): Promise<Report | Failure> {
     try {
       return await work(this.#end.signal);
     } catch (error) {

@@ -38,7 +38,7 @@ export interface MachinePlace {
 const DEFAULT_STOP = 10_000;
 
 export class MachinePlatform implements Platform<MachinePrepared> {
-  readonly #place: MachinePlace;
+  readonly #context: MachinePlace;
   readonly #table: ProcessTable;
   readonly #tables: TableFiles;
   readonly #ports: KeptPorts;
@@ -61,7 +61,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     const searchPath = shell['PATH'] ?? '';
     const scope = scopeOf(state);
     const changed = (): void => this.#changed();
-    this.#place = place;
+    this.#context = place;
     this.#shell = place.shell;
     this.#table = new ProcessTable(state.processes, scope);
     this.#tables = new TableFiles(state.routing);
@@ -83,11 +83,11 @@ export class MachinePlatform implements Platform<MachinePrepared> {
 
   /** Adopts the running processes. Call it once, before anything else, while holding the application's lock. */
   async open(): Promise<void> {
-    await this.#table.open((pid) => whoseProcess(pid, this.#place.state, false) === 'here');
+    await this.#table.open((pid) => whoseProcess(pid, this.#context.state, false) === 'here');
     await this.#tables.open();
     this.#table.onChange(() => this.#changed());
     const ids = (): string[] => [...this.#table.all().map(({ id }) => id), 'controller', MIGRATIONS];
-    const files = (): string[] => ids().map((id) => logFile(this.#place.state.logs, id));
+    const files = (): string[] => ids().map((id) => logFile(this.#context.state.logs, id));
     this.#logTimer = keepLogsBounded(files, () => this.#app?.logs.size);
   }
 
@@ -117,10 +117,10 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     restarts: Readonly<Record<string, number>>,
     standing?: Standing<MachinePrepared>,
   ): Promise<MachinePrepared> {
-    const { folder, state } = this.#place;
-    const around = { folder, state, shell: this.#triedShell.getStore() ?? this.#shell };
+    const { folder, state } = this.#context;
+    const context = { folder, state, shell: this.#triedShell.getStore() ?? this.#shell };
     const known = defined({ standing });
-    return prepare({ app, restarts, around, ports: this.#ports, table: this.#table, ...known });
+    return prepare({ app, restarts, context, ports: this.#ports, table: this.#table, ...known });
   }
 
   async observe(wanted: MachinePrepared, inForce: MachinePrepared | undefined): Promise<Observation> {
@@ -232,7 +232,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     await this.#ledger.stop(hurry);
     await this.#database.stop(hurry);
     for (const { id } of this.#table.all()) await this.#table.forget(id);
-    progress('Everything has ended; the data is kept.');
+    progress('Everything has stopped; the data is kept.');
   }
 
   onChange(listener: () => void): () => void {
@@ -263,8 +263,8 @@ export class MachinePlatform implements Platform<MachinePrepared> {
       run,
       env: environments[service] ?? {},
       template: templates[service] ?? '',
-      folder: this.#place.folder,
-      output: logFile(this.#place.state.logs, `${service}-${ordinal}`),
+      folder: this.#context.folder,
+      output: logFile(this.#context.state.logs, `${service}-${ordinal}`),
       handsOver: stateful?.handoff === true,
       isWorker,
     });
@@ -276,7 +276,7 @@ export class MachinePlatform implements Platform<MachinePrepared> {
     const isUsed =
       apps.some(({ services }) => services.some(({ name }) => name === service)) ||
       this.#table.all().some((other) => other.service === service && this.#table.isRunning(other.id));
-    if (service !== undefined && !isUsed) await removeAccount(this.#place.state, service);
+    if (service !== undefined && !isUsed) await removeAccount(this.#context.state, service);
     await this.#instances.forget(id);
   }
 

@@ -44,23 +44,23 @@ export interface RouterParts {
 }
 
 export class MachineRouter {
-  readonly #parts: RouterParts;
+  readonly #deps: RouterParts;
   readonly #haproxy: HaproxyRouter;
   readonly #files: RouterFiles;
   readonly #changes: RouterChanges;
   /** The cached exit reason of the last process, and its run id. */
   #ended: { readonly mark: string; readonly why: string } | undefined;
 
-  constructor(parts: RouterParts) {
-    this.#parts = parts;
-    this.#files = new RouterFiles(parts.state.routing);
+  constructor(deps: RouterParts) {
+    this.#deps = deps;
+    this.#files = new RouterFiles(deps.state.routing);
     this.#haproxy = new HaproxyRouter(new RuntimeSocket(this.#socket('router')));
     this.#changes = new RouterChanges({
       files: this.#files,
       haproxy: this.#haproxy,
-      program: () => requireProgram('haproxy', parts.searchPath),
-      isRunning: () => parts.table.isRunning(ROUTER),
-      signalReload: () => parts.table.signalLeader(ROUTER, 'SIGUSR2'),
+      program: () => requireProgram('haproxy', deps.searchPath),
+      isRunning: () => deps.table.isRunning(ROUTER),
+      signalReload: () => deps.table.signalLeader(ROUTER, 'SIGUSR2'),
     });
   }
 
@@ -69,14 +69,14 @@ export class MachineRouter {
     instances: readonly InstanceObservation[],
     now: number,
   ): Promise<RouterObservation> {
-    const record = this.#parts.table.get(ROUTER);
+    const record = this.#deps.table.get(ROUTER);
     const url = routerUrl(prepared);
     if (record === undefined) return { state: 'absent', url, backends: {}, since: now };
     const about = { url, backends: {}, since: record.startedAt };
-    if (this.#parts.table.isRunning(ROUTER)) {
+    if (this.#deps.table.isRunning(ROUTER)) {
       const inForce = this.#changes.certificate;
-      const certificate = await observeCertificate(this.#parts.state, prepared.app, { inForce, now });
-      const asked = await this.#ask(instances, now);
+      const certificate = await observeCertificate(this.#deps.state, prepared.app, { inForce, now });
+      const asked = await this.#query(instances, now);
       const problems = [certificate.problem, asked.problem].filter((problem) => problem !== undefined);
       return {
         ...about,
@@ -86,16 +86,16 @@ export class MachineRouter {
         ...(problems.length === 0 ? {} : { problem: problems.join('; ') }),
       };
     }
-    const problem = await this.#whyEnded(prepared, record);
+    const problem = await this.#exitReason(prepared, record);
     const died = { since: record.exitedAt ?? 0, failures: record.failures };
     return { ...about, state: stateAfterEnd(died, now), problem };
   }
 
   async start(prepared: MachinePrepared, instances: readonly InstanceObservation[]): Promise<void> {
-    if (this.#parts.table.isRunning(ROUTER)) return;
+    if (this.#deps.table.isRunning(ROUTER)) return;
     await this.#requireChosenPorts(prepared);
     await this.#changes.writeStructure(await this.#structure(prepared, instances));
-    await this.#parts.table.start(
+    await this.#deps.table.start(
       {
         id: ROUTER,
         host: prepared.app.router.host,
@@ -104,12 +104,12 @@ export class MachineRouter {
         ...defined({ tlsPort: prepared.tlsPort }),
       },
       {
-        program: requireProgram('haproxy', this.#parts.searchPath),
+        program: requireProgram('haproxy', this.#deps.searchPath),
         // The path is relative to the working directory, so that a reload still works after the folder has been moved.
         args: haproxyArguments(basename(this.#files.config)),
-        env: { PATH: this.#parts.searchPath },
-        cwd: this.#parts.state.routing,
-        output: logFile(this.#parts.state.logs, ROUTER),
+        env: { PATH: this.#deps.searchPath },
+        cwd: this.#deps.state.routing,
+        output: logFile(this.#deps.state.logs, ROUTER),
       },
     );
   }
@@ -120,7 +120,7 @@ export class MachineRouter {
     while (!(await this.#changes.mayReload(dueSince))) await sleep(POLL);
     await this.#changes.reload(await this.#structure(prepared, instances));
     const { structure, routerPort: port, tlsPort } = prepared;
-    await this.#parts.table.update(ROUTER, { structure, port, tlsPort });
+    await this.#deps.table.update(ROUTER, { structure, port, tlsPort });
   }
 
   /**
@@ -128,7 +128,7 @@ export class MachineRouter {
    * @throws UserError when they are unusable
    */
   async renewCertificate({ app }: MachinePrepared): Promise<void> {
-    const certificate = await machineCertificate(this.#parts.state, app);
+    const certificate = await machineCertificate(this.#deps.state, app);
     if (certificate !== undefined) await this.#changes.renewCertificate(certificate.pem);
   }
 
@@ -152,7 +152,7 @@ export class MachineRouter {
 
   /** @param reason a short description of the change */
   async publish(table: OwnerTable, reason: string): Promise<void> {
-    await this.#parts.tables.publish(table, reason);
+    await this.#deps.tables.publish(table, reason);
     await this.follow(table);
   }
 
@@ -179,13 +179,13 @@ export class MachineRouter {
    * once `hurry` is aborted.
    */
   async stop(hurry: AbortSignal): Promise<void> {
-    this.#parts.table.signal(ROUTER, 'SIGTERM');
-    await this.#parts.table.untilEnded(ROUTER, STOP_TIMEOUT, hurry);
+    this.#deps.table.signal(ROUTER, 'SIGTERM');
+    await this.#deps.table.untilEnded(ROUTER, STOP_TIMEOUT, hurry);
   }
 
   /** An automatically chosen port is chosen again if another program bound it before HAProxy did. */
   async #requireChosenPorts({ app, routerPort, tlsPort }: MachinePrepared): Promise<void> {
-    if (!endedUnheard(this.#parts.table.get(ROUTER))) return;
+    if (!endedUnheard(this.#deps.table.get(ROUTER))) return;
     const { host, port, tls } = app.router;
     const chosen = [
       ...(port === 0 ? [routerPort] : []),
@@ -195,7 +195,7 @@ export class MachineRouter {
     if (taken !== undefined) throw new PreparationOutdated(`${taken}; the router gets another one`);
   }
 
-  async #whyEnded({ app }: MachinePrepared, record: ProcessRecord): Promise<string> {
+  async #exitReason({ app }: MachinePrepared, record: ProcessRecord): Promise<string> {
     if (this.#ended?.mark === record.mark) return this.#ended.why;
     const { exit = 'ended', port, tlsPort } = record;
     const ports = [port, ...(tlsPort === undefined ? [] : [tlsPort])];
@@ -206,20 +206,20 @@ export class MachineRouter {
   }
 
   /** Queries the running HAProxy for its state. */
-  async #ask(
+  async #query(
     instances: readonly InstanceObservation[],
     now: number,
   ): Promise<Pick<RouterObservation, 'state'> & Partial<RouterObservation>> {
     try {
       const found = await this.#haproxy.observe();
-      if (this.#parts.table.get(ROUTER)?.readyAt === undefined)
-        await this.#parts.table.update(ROUTER, { readyAt: now });
+      if (this.#deps.table.get(ROUTER)?.readyAt === undefined)
+        await this.#deps.table.update(ROUTER, { readyAt: now });
       const backends = await this.#backends(found, instances);
       const problem = await this.#haproxy.fullPins();
       return { state: 'ready', backends, ...defined({ structure: found.generation, problem }) };
     } catch (error) {
       if (!(error instanceof RouterUnreachable)) throw error;
-      const late = now - (this.#parts.table.get(ROUTER)?.startedAt ?? now) > LISTENS_WITHIN;
+      const late = now - (this.#deps.table.get(ROUTER)?.startedAt ?? now) > LISTENS_WITHIN;
       return { state: 'starting', ...(late ? { problem: error.message } : {}) };
     }
   }
@@ -254,7 +254,7 @@ export class MachineRouter {
     prepared: MachinePrepared,
     instances: readonly InstanceObservation[],
   ): Promise<RouterStructure> {
-    const { state, tables } = this.#parts;
+    const { state, tables } = this.#deps;
     const certificate = (await machineCertificate(state, prepared.app))?.pem;
     return { spec: this.#spec(prepared, instances), tableOf: (service) => tables.get(service), certificate };
   }
@@ -265,6 +265,6 @@ export class MachineRouter {
   }
 
   #socket(name: string): string {
-    return join(this.#parts.state.sockets, `${name}.sock`);
+    return join(this.#deps.state.sockets, `${name}.sock`);
   }
 }

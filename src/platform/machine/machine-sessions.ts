@@ -28,43 +28,43 @@ export interface SessionParts {
 }
 
 export class MachineSessions {
-  readonly #parts: SessionParts;
+  readonly #deps: SessionParts;
   readonly #watch = new SessionWatch();
-  readonly #work: HandOverWork;
+  readonly #coordinator: HandOverWork;
   /** The token of each service, cached because every handoff step needs it. */
   readonly #tokens = new Map<string, string>();
 
-  constructor(parts: SessionParts) {
-    this.#parts = parts;
-    this.#work = new HandOverWork({
+  constructor(deps: SessionParts) {
+    this.#deps = deps;
+    this.#coordinator = new HandOverWork({
       token: (service) => this.#token(service),
       urls: (service) =>
         this.#records().flatMap((record) => (record.service === service ? addresses(record).url : [])),
-      follow: (table) => parts.router.follow(table),
+      follow: (table) => deps.router.follow(table),
     });
   }
 
   /** Adds each instance's reported session state to its observation. */
   async observe(instances: readonly InstanceObservation[]): Promise<InstanceObservation[]> {
-    const listened = await Promise.all(this.#records().map((record) => this.#listened(record)));
+    const listened = await Promise.all(this.#records().map((record) => this.#pollTarget(record)));
     const heard = await this.#watch.listen(listened);
     const seen = instances.map((instance) => {
       const about = instance.state === 'dead' ? undefined : heard.get(instance.id);
-      const record = this.#parts.table.get(instance.id);
+      const record = this.#deps.table.get(instance.id);
       if (about === undefined || record === undefined) return instance;
       const { isRefused: _, ...session } = about;
       const { answer } = session;
       const member = answer && { ...addresses(record), incarnation: answer.incarnation };
       return { ...instance, session: { ...session, ...defined({ member }) } };
     });
-    for (const table of Object.values(this.#parts.tables.all()))
-      if (isCopied(table)) this.#work.giveWay(table.service, leavingMembers(table, seen));
+    for (const table of Object.values(this.#deps.tables.all()))
+      if (isCopied(table)) this.#coordinator.giveWay(table.service, leavingMembers(table, seen));
     return seen;
   }
 
   activity(): Record<string, HandOverActivity> {
-    const services = Object.keys(this.#parts.tables.all());
-    return Object.fromEntries(services.map((service) => [service, this.#work.activity(service)]));
+    const services = Object.keys(this.#deps.tables.all());
+    return Object.fromEntries(services.map((service) => [service, this.#coordinator.activity(service)]));
   }
 
   /**
@@ -72,17 +72,17 @@ export class MachineSessions {
    * @throws OperationError when the instance does not accept it
    */
   async tell(service: string, id: string): Promise<void> {
-    const table = this.#parts.tables.get(service);
-    const record = this.#parts.table.get(id);
-    if (isCopied(table) && record !== undefined) await this.#work.tell(table, addresses(record).url);
+    const table = this.#deps.tables.get(service);
+    const record = this.#deps.table.get(id);
+    if (isCopied(table) && record !== undefined) await this.#coordinator.tell(table, addresses(record).url);
   }
 
   /** Activates a table that needs no handoff. */
   async publish(table: CopiedTable, reason: string): Promise<void> {
-    const { tables } = this.#parts;
-    this.#work.interrupt(table.service);
+    const { tables } = this.#deps;
+    this.#coordinator.interrupt(table.service);
     try {
-      const told = await this.#work.publish(table, this.#store(reason));
+      const told = await this.#coordinator.publish(table, this.#store(reason));
       await told();
     } catch (error) {
       const inForce = tables.get(table.service);
@@ -95,14 +95,14 @@ export class MachineSessions {
   /** @throws OperationError when no slot was moved; the next table unfreezes the slots that were frozen */
   async handOver(order: HandOver): Promise<void> {
     const { service, epoch, reason } = order;
-    const inForce = this.#parts.tables.get(service);
+    const inForce = this.#deps.tables.get(service);
     if (!isCopied(inForce) || inForce.epoch !== epoch - 1)
       throw new OperationError(`the owner table of ${service} has changed meanwhile`);
-    await this.#work.handOver(order, inForce, this.#store(reason));
+    await this.#coordinator.handOver(order, inForce, this.#store(reason));
   }
 
   #store(reason: string): StoreTable {
-    return ({ table, told }) => this.#parts.tables.publish(table, reason, told.changes);
+    return ({ table, told }) => this.#deps.tables.publish(table, reason, told.changes);
   }
 
   /**
@@ -110,7 +110,7 @@ export class MachineSessions {
    * their sessions.
    */
   async release(): Promise<void> {
-    const tables = Object.values(this.#parts.tables.all()).filter(isCopied);
+    const tables = Object.values(this.#deps.tables.all()).filter(isCopied);
     const owned = tables.filter(({ members }) => members.length > 0);
     // If this fails, the instances just exit later, when their `stop` time is over.
     const released = owned.map((table) => this.publish(tableOfNobody(table), 'the application ends'));
@@ -119,7 +119,7 @@ export class MachineSessions {
 
   /** Returns the running instances with handoff. Database processes also have a second port, but no service. */
   #records(): ProcessRecord[] {
-    return this.#parts.table
+    return this.#deps.table
       .all()
       .filter(
         ({ service, sessionPort, exitedAt }) =>
@@ -127,10 +127,10 @@ export class MachineSessions {
       );
   }
 
-  async #listened(record: ProcessRecord): Promise<Listened> {
+  async #pollTarget(record: ProcessRecord): Promise<Listened> {
     const { id, url } = addresses(record);
     const { mark: life, service = '', identity } = record;
-    const newest = (): number => this.#parts.tables.get(service)?.epoch ?? 0;
+    const newest = (): number => this.#deps.tables.get(service)?.epoch ?? 0;
     const starved = identity === undefined ? 0 : starvedMs(identity.pid);
     return { id, life, url, token: await this.#token(service), newest, starved };
   }
@@ -138,7 +138,7 @@ export class MachineSessions {
   async #token(service: string): Promise<string> {
     const known = this.#tokens.get(service);
     if (known !== undefined) return known;
-    const token = await sessionToken(this.#parts.state, service);
+    const token = await sessionToken(this.#deps.state, service);
     this.#tokens.set(service, token);
     return token;
   }

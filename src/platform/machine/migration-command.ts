@@ -35,13 +35,13 @@ export interface MigrationCommand {
 export async function migrationCommand(
   app: App,
   endpoints: Endpoints,
-  around: Surroundings,
+  context: Surroundings,
 ): Promise<MigrationCommand | undefined> {
   const { run, service: name = app.services[0]?.name } = app.migrations ?? {};
   const service = app.services.find((candidate) => candidate.name === name);
   const { databaseUrl: url } = endpoints;
   if (run === undefined || service === undefined || url === undefined) return undefined;
-  const env = { ...(await serviceEnvironment(app, service, endpoints, around)).all, INSTANCE: MIGRATIONS };
+  const env = { ...(await serviceEnvironment(app, service, endpoints, context)).all, INSTANCE: MIGRATIONS };
   const entries = Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const id = shortDigest(JSON.stringify([run, entries]));
   return { id, run, env, url };

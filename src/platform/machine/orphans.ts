@@ -65,17 +65,17 @@ export async function endOrphans(state: StateFolder, hurry: AbortSignal): Promis
 
 function whatRuns({ root }: StateFolder, orphans: readonly Orphan[]): string {
   const names = orphans.map(({ id, pid }) => `${id} (pid ${pid})`).join(', ');
-  return `${root} was removed while the application ran, and what it had started still runs: ${names}.`;
+  return `${root} was removed while the application ran, and its processes are still running: ${names}.`;
 }
 
 function adviceFor(orphans: readonly Orphan[]): string {
   const database = orphans.find(({ id }) => isDatabaseServer(id));
-  if (database === undefined) return 'End it: holdfast down.';
+  if (database === undefined) return 'Stop them: holdfast down.';
   const { pid } = database;
   return (
-    "The database's files were removed, too, and are gone for good once it ends. " +
-    `Save first what you need of them, through the services or from /proc/${pid}/fd; ` +
-    `then end it (kill ${pid}), and the rest with holdfast down.`
+    "The database's files were removed too, and are lost for good once it stops. " +
+    `First save what you need, through the services or from /proc/${pid}/fd; ` +
+    `then stop it (kill ${pid}), and the rest with holdfast down.`
   );
 }
 

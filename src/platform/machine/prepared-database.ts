@@ -51,20 +51,20 @@ export interface DatabaseForServices {
 
 export interface DatabasePreparation {
   readonly app: App;
-  readonly around: Surroundings;
+  readonly context: Surroundings;
   readonly ports: KeptPorts;
   readonly table: ProcessView;
 }
 
 /** @throws UserError when the file refers to something that the machine lacks */
 export async function prepareDatabase(preparation: DatabasePreparation): Promise<DatabaseForServices> {
-  const { app, around, table } = preparation;
+  const { app, context, table } = preparation;
   refuseLeftover(app, table);
   if (app.database === undefined) return { database: { topology: 'none' }, urls: {} };
-  if (app.database.topology === 'external') return externalDatabase(app, app.database, around);
-  requireServer(around, app.database);
-  await keepDatabaseName(around.state, app.database.name);
-  if (!runs(table)) await refuseOlderData(around.state, app.database);
+  if (app.database.topology === 'external') return externalDatabase(app, app.database, context);
+  requireServer(context, app.database);
+  await keepDatabaseName(context.state, app.database.name);
+  if (!runs(table)) await refuseOlderData(context.state, app.database);
   return app.database.topology === 'single'
     ? singleServer(preparation, app.database)
     : severalServers(preparation, app.database);
@@ -90,10 +90,10 @@ function requireServer({ folder, shell }: Surroundings, { topology }: OwnDatabas
 }
 
 async function singleServer(
-  { app, around, ports, table }: DatabasePreparation,
+  { app, context, ports, table }: DatabasePreparation,
   own: OwnDatabase,
 ): Promise<DatabaseForServices> {
-  const accounts = await accountsOf(app, own, around.state);
+  const accounts = await accountsOf(app, own, context.state);
   const port = await portOf(DATABASE, 'port', { ports, table });
   return {
     database: { topology: 'single', port, memory: own.memory, accounts },
@@ -119,24 +119,24 @@ function serverIds({ topology, instances }: OwnDatabase): string[] {
 
 /** Services get the proxy's addresses, which do not change with the primary. */
 async function severalServers(
-  { app, around, ports, table }: DatabasePreparation,
+  { app, context, ports, table }: DatabasePreparation,
   own: OwnDatabase,
 ): Promise<DatabaseForServices> {
   const kept = { ports, table };
-  const isCluster = own.topology === 'galera' || topologyOf(await leaseIn(around.state)) === 'galera';
+  const isCluster = own.topology === 'galera' || topologyOf(await leaseIn(context.state)) === 'galera';
   const members: MemberSettings[] = [];
   for (const id of serverIds(own)) {
     const port = await portOf(id, 'port', kept);
     const agentPort = await portOf(id, 'sessionPort', kept);
-    const identity = identityFile(around.state, id);
+    const identity = identityFile(context.state, id);
     const group = isCluster ? { group: await groupOf(id, kept) } : {};
     members.push({ id, host: HOST, port, agentPort, identity, ...group });
   }
-  await generatedValue(around.state, `database/${GROUP_CERTIFICATE}`, makeGroupCertificate);
-  const login = (user: string): Promise<Account> => account(around.state, user);
+  await generatedValue(context.state, `database/${GROUP_CERTIFICATE}`, makeGroupCertificate);
+  const login = (user: string): Promise<Account> => account(context.state, user);
   const replicas = await Promise.all(members.map(({ id }) => login(replicaUser(id))));
   const accounts = {
-    ...(await accountsOf(app, own, around.state)),
+    ...(await accountsOf(app, own, context.state)),
     members: { replicas, heartbeat: await login(heartbeatUser) },
   };
   const writePort = await portOf(DATABASE_PROXY, 'port', kept);
@@ -228,7 +228,7 @@ function runs(table: ProcessView): boolean {
 function refuseLeftover(app: App, table: ProcessView): void {
   if ((app.database === undefined || app.database.topology === 'external') && runs(table))
     throw new UserError(
-      'database.topology: a MariaDB of this application still runs here. End everything first (holdfast down), ' +
+      'database.topology: a MariaDB of this application still runs here. Stop everything first (holdfast down), ' +
         'then bring the application up with the other database; the data here is kept.',
     );
 }
@@ -236,14 +236,14 @@ function refuseLeftover(app: App, table: ProcessView): void {
 async function externalDatabase(
   app: App,
   external: ExternalDatabase,
-  around: Surroundings,
+  context: Surroundings,
 ): Promise<DatabaseForServices> {
-  const url = await externalUrl(external, around);
+  const url = await externalUrl(external, context);
   const { host, port } = parseConnectionUrl(url);
   return {
     database: { topology: 'external', url, address: hostAndPort(host, port) },
     urls: Object.fromEntries(app.services.map((service) => [service.name, url])),
     migratorUrl: url,
-    replicas: await replicaUrlsOf(external, around),
+    replicas: await replicaUrlsOf(external, context),
   };
 }

@@ -40,20 +40,20 @@ export function ledgerFiles({ generated, root }: StateFolder): LedgerFiles {
 
 interface Preparation {
   readonly app: App;
-  readonly around: { readonly state: StateFolder };
+  readonly context: { readonly state: StateFolder };
   readonly ports: KeptPorts;
   readonly table: ProcessView;
 }
 
 export async function prepareLedger(
-  { app, around, ports, table }: Preparation,
+  { app, context, ports, table }: Preparation,
   databaseUrl: string | undefined,
 ): Promise<PreparedLedger | undefined> {
   if (app.ledger === undefined || databaseUrl === undefined) return undefined;
   const held = table.isRunning(LEDGER) ? table.get(LEDGER)?.port : undefined;
   const port = held ?? (await ports.port(LEDGER, LEDGER_HOST));
-  const token = await generatedSecret(around.state, TOKEN, TOKEN_BYTES);
-  await generatedSecret(around.state, SEED, SEED_BYTES);
+  const token = await generatedSecret(context.state, TOKEN, TOKEN_BYTES);
+  await generatedSecret(context.state, SEED, SEED_BYTES);
   return { app: app.name, port, url: ledgerUrl(port, token), databaseUrl };
 }
 

@@ -51,7 +51,7 @@ interface MigrationSource {
 export interface Preparation {
   readonly app: App;
   readonly restarts: Readonly<Record<string, number>>;
-  readonly around: Surroundings;
+  readonly context: Surroundings;
   readonly ports: KeptPorts;
   readonly table: ProcessView;
   /** Given when the active application is resolved again. */
@@ -60,9 +60,9 @@ export interface Preparation {
 
 /** @throws UserError when the file refers to something that the machine lacks */
 export async function prepare(preparation: Preparation): Promise<MachinePrepared> {
-  const { app, restarts, around } = preparation;
+  const { app, restarts, context } = preparation;
   requireCommands(app);
-  requireProgram('haproxy', around.shell['PATH'] ?? '');
+  requireProgram('haproxy', context.shell['PATH'] ?? '');
   const routerPorts = await prepareRouterPorts(preparation);
   const {
     database,
@@ -72,19 +72,19 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
     migratorReadUrl,
     replicas = [],
   } = await prepareDatabase(preparation);
-  if (preparation.standing === undefined) await requireSafeTables(app, around);
+  if (preparation.standing === undefined) await requireSafeTables(app, context);
   const ledger = await prepareLedger(preparation, migratorUrl);
   const common = { routerPort: routerPorts.routerPort, ledgerUrl: ledger?.url };
   const resolved = await Promise.all(
     app.services.map(async (service) => {
       const endpoints = { ...common, databaseUrl: urls[service.name], readUrl: readUrls[service.name] };
-      return { service, ...(await serviceEnvironment(app, service, endpoints, around)) };
+      return { service, ...(await serviceEnvironment(app, service, endpoints, context)) };
     }),
   );
   const environments = Object.fromEntries(resolved.map(({ service, all }) => [service.name, all]));
   const migrations = await prepareMigrations(preparation, migratorUrl, replicas);
   const asMigrator = { ...common, databaseUrl: migratorUrl, readUrl: migratorReadUrl };
-  const command = await migrationCommand(app, asMigrator, around);
+  const command = await migrationCommand(app, asMigrator, context);
   const migrationSet = migrations?.set.id ?? command?.id;
   const contract = contractOf(preparation, migrations);
   const templates = resolved.map(({ service, significant }) => [
@@ -92,7 +92,7 @@ export async function prepare(preparation: Preparation): Promise<MachinePrepared
     machineRevisionHash(service, significant, { restarts: restarts[service.name] ?? 0, contract }),
   ]);
   // The certificate is only validated here. It can be renewed, so the router reads it when it needs it.
-  await machineCertificate(around.state, app);
+  await machineCertificate(context.state, app);
   return {
     app,
     database,
@@ -108,7 +108,7 @@ function requireCommands(app: App): void {
   const without = app.services.filter(({ run }) => run === undefined).map(({ name }) => name);
   if (without.length > 0)
     throw new UserError(
-      `services.${without.join(', services.')}: an image alone runs on a cluster only. ` +
+      `services.${without.join(', services.')}: a service with only an image runs only on a cluster. ` +
         'Add `run`, the command that starts one instance on this machine.',
     );
 }
@@ -125,13 +125,13 @@ function contractOf(
  * files by now.
  */
 async function prepareMigrations(
-  { app, around, standing }: Preparation,
+  { app, context, standing }: Preparation,
   url: string | undefined,
   replicas: readonly string[],
 ): Promise<MachinePrepared['migrations']> {
   if (standing !== undefined) return standing.prepared?.migrations;
   if (app.migrations === undefined || app.migrations.run !== undefined || url === undefined) return undefined;
-  return { set: await readMigrations(join(around.folder, app.migrations.path)), url, replicas };
+  return { set: await readMigrations(join(context.folder, app.migrations.path)), url, replicas };
 }
 
 /** Returns the router's HTTP and HTTPS ports. A running router keeps its automatically chosen ports. */
@@ -147,9 +147,7 @@ async function prepareRouterPorts(
   if (tls === undefined) return { routerPort: chosen };
   const forTls = await choose(`${ROUTER} tls`, tls.port, 'router.tls.port', running?.tlsPort);
   if (forTls !== chosen) return { routerPort: chosen, tlsPort: forTls };
-  throw new UserError(
-    `router.tls.port: HTTP has the port ${chosen} already (router.port); choose another one`,
-  );
+  throw new UserError(`router.tls.port: HTTP already uses port ${chosen} (router.port); choose another one`);
 }
 
 interface PortChoice {
@@ -171,7 +169,7 @@ async function routerPort(
   const taken = held === wanted ? undefined : await takenPort(host, [wanted]);
   if (taken === undefined) return wanted;
   throw new UserError(
-    `${taken}. End that program, or choose another port for the router (${key} in the file; 0 takes any free one).`,
+    `${taken}. Stop that program, or choose another port for the router (${key} in the file; 0 takes any free one).`,
   );
 }
 

@@ -83,7 +83,7 @@ async function parseRecord(path: string): Promise<ProcessRecord> {
   try {
     return recordSchema.parse(JSON.parse((await readIfThere(path)) ?? ''));
   } catch (error) {
-    throw new OperationError(`${path} is not a process record; remove it once its process has ended`, {
+    throw new OperationError(`${path} is not a process record; remove it once its process has exited`, {
       cause: error,
     });
   }

@@ -70,7 +70,7 @@ export class ProcessTable {
     // A record is written before its process starts, so these processes are left over from deleted records.
     for (const { pid, mark } of findMarked(this.#markPrefix))
       if (!known.has(mark) && isOwn(pid)) kill(pid, 'SIGKILL');
-    this.#poll = setInterval(() => void this.#lookAtAdopted(), ADOPTED_POLL).unref();
+    this.#poll = setInterval(() => void this.#pollAdopted(), ADOPTED_POLL).unref();
   }
 
   all(): ProcessRecord[] {
@@ -96,7 +96,7 @@ export class ProcessTable {
       await this.#spawn(about.id, command, mark);
     } catch (error) {
       // No exit event will come, so the record would otherwise claim forever that the process is running.
-      await this.#ended(
+      await this.#recordExit(
         about.id,
         `could not be started: ${error instanceof Error ? error.message : String(error)}`,
       );
@@ -177,25 +177,25 @@ export class ProcessTable {
     this.#records.set(record.id, identity === undefined ? record : { ...record, identity });
     if (record.exitedAt !== undefined) return;
     if (identity !== undefined && isAlive(identity)) this.#adopted.add(record.id);
-    else await this.#ended(record.id, 'ended while no controller ran');
+    else await this.#recordExit(record.id, 'ended while no controller ran');
   }
 
   #watch(id: string, child: ChildProcess): void {
-    child.once('error', (error) => void this.#ended(id, `could not be started: ${error.message}`));
+    child.once('error', (error) => void this.#recordExit(id, `could not be started: ${error.message}`));
     child.once('exit', (code, signal) => {
-      void this.#ended(id, signal === null ? `exit code ${code}` : `ended by ${signal}`);
+      void this.#recordExit(id, signal === null ? `exit code ${code}` : `ended by ${signal}`);
     });
     child.unref();
   }
 
-  async #lookAtAdopted(): Promise<void> {
+  async #pollAdopted(): Promise<void> {
     for (const id of this.#adopted) {
       const identity = this.#records.get(id)?.identity;
-      if (identity === undefined || !isAlive(identity)) await this.#ended(id, 'ended');
+      if (identity === undefined || !isAlive(identity)) await this.#recordExit(id, 'ended');
     }
   }
 
-  async #ended(id: string, exit: string): Promise<void> {
+  async #recordExit(id: string, exit: string): Promise<void> {
     const record = this.#records.get(id);
     this.#adopted.delete(id);
     if (record === undefined || record.exitedAt !== undefined) return;

@@ -1,10 +1,10 @@
 /** The environment of a service. Its instances, `holdfast run` and the command of `migrations.run` all get it from here. */
 import { getsDatabaseParts } from '../../app/database-variables.ts';
 import { defined } from '../../base/defined.ts';
+import { inUrl } from '../../base/host-and-port.ts';
 import type { App, Service } from '../../app/model.ts';
+import { parseConnectionUrl } from '../../database/connection-url.ts';
 import { sessionVariables } from '../../protocol/session-variables.ts';
-import { callsUrl } from './calls-url.ts';
-import { databaseParts } from './database-variables.ts';
 import { baseEnvironment, resolveEnvironment, type Surroundings } from './environment.ts';
 import { sessionTokenFile } from './session-token.ts';
 import type { StateFolder } from './state-folder.ts';
@@ -29,20 +29,20 @@ export async function serviceEnvironment(
   app: App,
   service: Service,
   { routerPort, databaseUrl, readUrl, ledgerUrl }: Endpoints,
-  around: Surroundings,
+  context: Surroundings,
 ): Promise<ServiceEnvironment> {
   const significant = {
     // The file may override it.
     ...defined({ DATABASE_READ_URL: readUrl }),
-    ...(await resolveEnvironment(app, service, around)),
-    ROUTER_URL: callsUrl(app, routerPort),
+    ...(await resolveEnvironment(app, service, context)),
+    ROUTER_URL: internalRouterUrl(app, routerPort),
     ...defined({ DATABASE_URL: databaseUrl, LEDGER_URL: ledgerUrl }),
-    ...(await handoffVariables(service, around.state)),
+    ...(await handoffVariables(service, context.state)),
   };
   const parts = getsDatabaseParts(service) ? databaseParts(databaseUrl) : {};
   return {
     significant,
-    all: { ...baseEnvironment(around), ...parts, ...significant, ...stopVariable(service) },
+    all: { ...baseEnvironment(context), ...parts, ...significant, ...stopVariable(service) },
   };
 }
 
@@ -60,4 +60,23 @@ async function handoffVariables(
  */
 function stopVariable({ stateful, stop }: Service): Record<string, string> {
   return stateful?.handoff === true ? { HOLDFAST_SESSION_DRAIN: String(stop) } : {};
+}
+
+/** Returns the URL at which services on this machine reach each other. It is HTTP even when users get HTTPS. */
+function internalRouterUrl({ router }: App, port: number): string {
+  const { host } = router;
+  return `http://${host === '0.0.0.0' ? '127.0.0.1' : host === '::' ? '[::1]' : inUrl(host)}:${port}`;
+}
+
+/** Splits `DATABASE_URL` into separate variables for programs that expect them. The file's `env` may override them. */
+function databaseParts(url: string | undefined): Record<string, string> {
+  if (url === undefined) return {};
+  const { host, port, user, password, database } = parseConnectionUrl(url);
+  return {
+    DATABASE_HOST: host,
+    DATABASE_PORT: String(port),
+    DATABASE_USER: user,
+    DATABASE_PASSWORD: password,
+    ...defined({ DATABASE_NAME: database }),
+  };
 }

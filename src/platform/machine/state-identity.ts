@@ -65,7 +65,7 @@ export async function refuseLinkedCopy(state: StateFolder): Promise<void> {
   if (shared.length > 0)
     throw new UserError(
       `${state.root} is a copy that shares ${shared.join(', ')} with the folder it was copied from. ` +
-        'Make it a whole one (cp -rL FOLDER COPY); or, if nobody uses that folder any more, ' +
+        'Make a full copy (cp -rL FOLDER COPY); or, if that folder is no longer used, ' +
         `remove ${identityFile(state)}.`,
     );
 }

@@ -43,13 +43,13 @@ async function valuesInUse(state: StateFolder): Promise<Record<string, string>> 
  * Resolves the application as the new controller will, without touching any process.
  * @throws UserError when it could not start
  */
-export async function requireStartable(app: App, around: Surroundings): Promise<void> {
-  const { state } = around;
+export async function requireStartable(app: App, context: Surroundings): Promise<void> {
+  const { state } = context;
   const records = new Map((await survivors(state)).map(({ record }) => [record.id, record]));
   const table: ProcessView = {
     all: () => [...records.values()],
     get: (id) => records.get(id),
     isRunning: (id) => records.has(id),
   };
-  await prepare({ app, restarts: {}, around, ports: new KeptPorts(state.ports, scopeOf(state)), table });
+  await prepare({ app, restarts: {}, context, ports: new KeptPorts(state.ports, scopeOf(state)), table });
 }

@@ -9,12 +9,12 @@ test('who listens elsewhere, or answers otherwise, is told what was asked where'
   const place = { host: '127.0.0.1', port: 20_001 };
   assert.equal(
     whyNotReady(place, 'refused', ['*:3000', '[::1]:9229']),
-    'nothing listens on 127.0.0.1:20001, which the variables HOST and PORT tell it; it listens on *:3000, [::1]:9229',
+    'nothing listens on 127.0.0.1:20001, the address that it gets in HOST and PORT; it listens on *:3000, [::1]:9229',
   );
   for (const own of ['127.0.0.1:20001', '*:20001'])
     assert.equal(
       whyNotReady(place, '/ready answers 404', [own]),
-      '/ready answers 404, asked on 127.0.0.1:20001 (health.ready names the path, health.headers what is sent along)',
+      '/ready answers 404, probed on 127.0.0.1:20001 (health.ready sets the path, health.headers the request headers)',
     );
 });
 

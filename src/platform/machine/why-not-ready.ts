@@ -13,7 +13,7 @@ export function whyNotReady(
   const others = heard.filter((address) => address !== own);
   const listens = [own, `*:${port}`].some((address) => heard.includes(address));
   if (listens)
-    return `${problem ?? 'no answer'}, asked on ${own} (health.ready names the path, health.headers what is sent along)`;
+    return `${problem ?? 'no answer'}, probed on ${own} (health.ready sets the path, health.headers the request headers)`;
   const instead = others.length === 0 ? '' : `; it listens on ${others.join(', ')}`;
-  return `nothing listens on ${own}, which the variables HOST and PORT tell it${instead}`;
+  return `nothing listens on ${own}, the address that it gets in HOST and PORT${instead}`;
 }

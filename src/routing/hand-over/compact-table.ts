@@ -61,7 +61,7 @@ function readPlane(numbers: Uint16Array | Uint32Array, plane: Uint8Array, shift:
 /** @throws OperationError when `value` is not a table in this encoding */
 export function decodeCompact(value: unknown): CopiedTable {
   const { copies, ...plain } = value as CompactTable;
-  if (!Array.isArray(copies.gone)) throw damaged('nothing is said of who has ended');
+  if (!Array.isArray(copies.gone)) throw damaged('the list of exited instances is missing');
   const table = decodeTable(plain);
   const members = table.owners.map((id) => ({ id, ...memberIn(copies, id) }));
   const planes = inflated(copies.planes);
@@ -84,7 +84,7 @@ const words = (): Uint32Array => new Uint32Array(SLOTS);
 
 function memberIn({ instances }: CompactTable['copies'], id: string): Omit<Member, 'id'> {
   const member = instances[id];
-  if (member === undefined) throw damaged(`nothing is said of ${id}`);
+  if (member === undefined) throw damaged(`the entry of ${id} is missing`);
   return member;
 }
 
@@ -94,9 +94,9 @@ function inflated(planes: string): Buffer {
     const bytes = inflateSync(Buffer.from(planes, 'base64'), { maxOutputLength: length });
     if (bytes.length === length) return bytes;
   } catch (cause) {
-    throw damaged('its copies cannot be inflated', cause);
+    throw damaged('its backup owners cannot be decompressed', cause);
   }
-  throw damaged('its copies are not complete');
+  throw damaged('its backup owners are incomplete');
 }
 
 function damaged(what: string, cause?: unknown): OperationError {

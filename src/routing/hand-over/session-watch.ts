@@ -55,7 +55,7 @@ interface Ear {
   readonly life: string;
   answer: ParticipantAnswer | undefined;
   /** When it last responded or was first polled. Times here are in ms of this watch's active polling. */
-  heardAt: number;
+  respondedAt: number;
   /** Its `starved` value at the last poll, in ms. */
   starved: number;
   /** How long it has been starved of CPU since its last response. */
@@ -69,101 +69,101 @@ interface Ear {
 }
 
 export class SessionWatch {
-  readonly #ears = new Map<string, Ear>();
+  readonly #states = new Map<string, Ear>();
   readonly #now: () => number;
-  #askedAt: number;
+  #polledAt: number;
   /** The total time of active polling, in ms. */
-  #listened = 0;
+  #polledMs = 0;
 
   constructor(now: () => number = () => performance.now()) {
     this.#now = now;
-    this.#askedAt = now();
+    this.#polledAt = now();
   }
 
   /** Polls all instances and returns the result for each, by id. */
   async listen(instances: readonly Listened[]): Promise<ReadonlyMap<string, Heard>> {
     this.#forgetOthers(instances);
-    const passed = this.#listenOn();
+    const passed = this.#advanceClock();
     if (instances.length === 0) return new Map();
     const asked = instances.map((instance) => {
-      const ear = this.#earOf(instance);
-      excuse(ear, instance.starved ?? 0, passed);
-      return (ear.asking ??= this.#listenTo(ear, instance));
+      const state = this.#stateOf(instance);
+      excuse(state, instance.starved ?? 0, passed);
+      return (state.asking ??= this.#pollOne(state, instance));
     });
     const enough = new AbortController();
     const patience = sleep(PATIENCE_MS, enough.signal);
     await Promise.race([Promise.all(asked), patience]);
     enough.abort();
-    return new Map(instances.map(({ id }) => [id, this.#heard(id)]));
+    return new Map(instances.map(({ id }) => [id, this.#resultOf(id)]));
   }
 
-  #heard(id: string): Heard {
-    const ear = this.#ears.get(id);
-    if (ear === undefined) return { isSilent: false };
-    const { answer, isRefused, heardAt, excused, behind } = ear;
-    const now = this.#listened;
+  #resultOf(id: string): Heard {
+    const state = this.#states.get(id);
+    if (state === undefined) return { isSilent: false };
+    const { answer, isRefused, respondedAt, excused, behind } = state;
+    const now = this.#polledMs;
     const isStuck = behind !== undefined && now - behind.since > STUCK_AFTER_MS;
-    const isSilent = isStuck || now - heardAt - Math.min(excused, EXCUSED_MS) > SILENT_AFTER_MS;
-    ear.silentSince = isSilent ? (ear.silentSince ?? now) : undefined;
+    const isSilent = isStuck || now - respondedAt - Math.min(excused, EXCUSED_MS) > SILENT_AFTER_MS;
+    state.silentSince = isSilent ? (state.silentSince ?? now) : undefined;
     return {
       isSilent,
-      ...(ear.silentSince === undefined ? {} : { silentFor: now - ear.silentSince }),
+      ...(state.silentSince === undefined ? {} : { silentFor: now - state.silentSince }),
       ...(isRefused ? { isRefused } : {}),
       ...(answer === undefined ? {} : { answer }),
     };
   }
 
   /** Advances the polling clock, and returns the ms that were counted. */
-  #listenOn(): number {
+  #advanceClock(): number {
     const now = this.#now();
-    const passed = Math.min(now - this.#askedAt, COUNTED_MS);
-    this.#listened += passed;
-    this.#askedAt = now;
+    const passed = Math.min(now - this.#polledAt, COUNTED_MS);
+    this.#polledMs += passed;
+    this.#polledAt = now;
     return passed;
   }
 
-  #earOf({ id, life, starved = 0 }: Listened): Ear {
-    const known = this.#ears.get(id);
-    const ear = known?.life === life ? known : newEar(life, { now: this.#listened, starved });
-    this.#ears.set(id, ear);
-    return ear;
+  #stateOf({ id, life, starved = 0 }: Listened): Ear {
+    const known = this.#states.get(id);
+    const state = known?.life === life ? known : newEar(life, { now: this.#polledMs, starved });
+    this.#states.set(id, state);
+    return state;
   }
 
-  async #listenTo(ear: Ear, { url, token, newest: newestNow }: Listened): Promise<void> {
+  async #pollOne(state: Ear, { url, token, newest: newestNow }: Listened): Promise<void> {
     try {
       const answer = await askState(url, token);
       const newest = newestNow();
-      if (answer.epoch > Math.max(newest, ear.answer?.epoch ?? 0)) await assertKnown(answer, url, token);
-      const now = this.#listened;
-      ear.behind = behindOf(ear, answer, { newest, now });
-      ear.answer = answer;
-      ear.heardAt = now;
-      ear.excused = 0;
-      ear.isRefused = false;
+      if (answer.epoch > Math.max(newest, state.answer?.epoch ?? 0)) await assertKnown(answer, url, token);
+      const now = this.#polledMs;
+      state.behind = behindOf(state, answer, { newest, now });
+      state.answer = answer;
+      state.respondedAt = now;
+      state.excused = 0;
+      state.isRefused = false;
     } catch (error) {
-      // The failure itself needs no record, because `heardAt` does not advance.
-      ear.isRefused = isRefusal(error);
+      // The failure itself needs no record, because `respondedAt` does not advance.
+      state.isRefused = isRefusal(error);
     } finally {
-      ear.asking = undefined;
+      state.asking = undefined;
     }
   }
 
   #forgetOthers(instances: readonly Listened[]): void {
     const ids = new Set(instances.map(({ id }) => id));
-    for (const id of this.#ears.keys()) if (!ids.has(id)) this.#ears.delete(id);
+    for (const id of this.#states.keys()) if (!ids.has(id)) this.#states.delete(id);
   }
 }
 
-function excuse(ear: Ear, starved: number, passed: number): void {
-  ear.excused += Math.min(Math.max(0, starved - ear.starved), passed);
-  ear.starved = starved;
+function excuse(state: Ear, starved: number, passed: number): void {
+  state.excused += Math.min(Math.max(0, starved - state.starved), passed);
+  state.starved = starved;
 }
 
 function newEar(life: string, { now, starved }: { readonly now: number; readonly starved: number }): Ear {
   return {
     life,
     answer: undefined,
-    heardAt: now,
+    respondedAt: now,
     starved,
     excused: 0,
     behind: undefined,
@@ -184,7 +184,7 @@ async function assertKnown(
 ): Promise<void> {
   const shown = await askTableEpoch(url, token);
   if (shown < epoch)
-    throw new OperationError(`${instance} says epoch ${epoch}, and has a table of epoch ${shown}`);
+    throw new OperationError(`${instance} reports epoch ${epoch}, but has a table of epoch ${shown}`);
 }
 
 function behindOf(

@@ -55,6 +55,6 @@ test('more than HAProxy takes in a command is refused', () => {
 test('that a certificate ends is said two weeks before, and after', () => {
   const { expires } = readCertificate(other.certificate, other.key, SOURCE);
   assert.equal(expiryWarning({ pem: '', expires }, expires - 15 * DAY), undefined);
-  assert.match(expiryWarning({ pem: '', expires }, expires - 2.5 * DAY) ?? '', /ends on .*, in 2\.5 days/);
-  assert.match(expiryWarning({ pem: '', expires }, expires + 1) ?? '', /has ended on/);
+  assert.match(expiryWarning({ pem: '', expires }, expires - 2.5 * DAY) ?? '', /expires on .*, in 2\.5 days/);
+  assert.match(expiryWarning({ pem: '', expires }, expires + 1) ?? '', /expired on/);
 });

@@ -58,8 +58,8 @@ export function expiryWarning({ expires }: Certificate, now: number): string | u
   const left = expires - now;
   if (left >= SOON) return undefined;
   const day = new Date(expires).toISOString().slice(0, 10);
-  if (left <= 0) return `the certificate has ended on ${day}: browsers refuse it`;
-  return `the certificate ends on ${day}, in ${(left / DAY).toFixed(1)} days`;
+  if (left <= 0) return `the certificate expired on ${day}: browsers refuse it`;
+  return `the certificate expires on ${day}, in ${(left / DAY).toFixed(1)} days`;
 }
 
 function fits(certificate: X509Certificate, key: KeyObject): boolean {

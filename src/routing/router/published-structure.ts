@@ -81,6 +81,6 @@ function json(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new OperationError('What is published for the routers is not JSON', { cause });
+    throw new OperationError('The configuration published for the routers is not JSON', { cause });
   }
 }

@@ -56,11 +56,11 @@ export interface RouterChangesParts {
 }
 
 export class RouterChanges {
-  readonly #parts: RouterChangesParts;
+  readonly #deps: RouterChangesParts;
   #certificate: string | undefined;
 
-  constructor(parts: RouterChangesParts) {
-    this.#parts = parts;
+  constructor(deps: RouterChangesParts) {
+    this.#deps = deps;
   }
 
   /** The certificate that HAProxy was last given, or undefined if that is unknown. */
@@ -73,7 +73,7 @@ export class RouterChanges {
    * @throws when HAProxy rejects the configuration
    */
   async writeStructure({ spec, tableOf, freedOf, certificate }: RouterStructure): Promise<void> {
-    const { files, program } = this.#parts;
+    const { files, program } = this.#deps;
     await files.writeScripts();
     if (certificate !== undefined) await files.writeCertificate(certificate);
     this.#certificate = certificate;
@@ -89,11 +89,11 @@ export class RouterChanges {
 
   /** Rewrites the configuration with new servers but the same structure. */
   async writeServers(spec: RouterSpec): Promise<void> {
-    await this.#parts.files.writeConfig(haproxyConfig(spec));
+    await this.#deps.files.writeConfig(haproxyConfig(spec));
   }
 
   async apply(change: RouterChange, signal?: AbortSignal): Promise<void> {
-    const { files, haproxy, isRunning } = this.#parts;
+    const { files, haproxy, isRunning } = this.#deps;
     switch (change.kind) {
       case 'add':
         return haproxy.addServer(change.service, change.server, signal);
@@ -113,7 +113,7 @@ export class RouterChanges {
   /** See `renewCertificate`. */
   async renewCertificate(pem: string, signal?: AbortSignal): Promise<void> {
     this.#certificate = undefined;
-    await renewCertificate(this.#parts, pem, signal);
+    await renewCertificate(this.#deps, pem, signal);
     this.#certificate = pem;
   }
 
@@ -123,7 +123,7 @@ export class RouterChanges {
    */
   async mayReload(dueSince: number, signal?: AbortSignal): Promise<boolean> {
     if (performance.now() - dueSince >= PINS_TIMEOUT) return true;
-    return answers(() => this.#parts.haproxy.pinsSurviveReload(signal));
+    return answers(() => this.#deps.haproxy.pinsSurviveReload(signal));
   }
 
   /**
@@ -132,7 +132,7 @@ export class RouterChanges {
    * @throws OperationError when the structure is not active in time
    */
   async reload(structure: RouterStructure, signal?: AbortSignal): Promise<void> {
-    const { haproxy, signalReload } = this.#parts;
+    const { haproxy, signalReload } = this.#deps;
     const { generation } = structure.spec;
     await this.writeStructure(structure);
     const limit = AbortSignal.timeout(RELOAD_TIMEOUT);
@@ -140,7 +140,7 @@ export class RouterChanges {
     while (!(await answers(async () => (await haproxy.observe(signal)).generation === generation))) {
       if (limit.aborted)
         throw new OperationError(
-          `HAProxy has not taken its new configuration over within ${RELOAD_TIMEOUT / 1000} s`,
+          `HAProxy has not loaded its new configuration within ${RELOAD_TIMEOUT / 1000} s`,
         );
       if (performance.now() >= lostAt) {
         signalReload();

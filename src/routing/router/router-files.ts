@@ -24,12 +24,12 @@ export class RouterFiles {
   }
 
   /**
-   * Without `judge`, writing the same text twice in a row is skipped.
-   * @param judge validates the new file before it replaces the old one, and throws to reject it
+   * Without `validate`, writing the same text twice in a row is skipped.
+   * @param validate checks the new file before it replaces the old one, and throws to reject it
    */
-  async writeConfig(text: string, judge?: (file: string) => Promise<void>): Promise<void> {
-    if (judge !== undefined || this.#config?.text !== text)
-      this.#config = { text, written: this.#write(this.config, text, judge) };
+  async writeConfig(text: string, validate?: (file: string) => Promise<void>): Promise<void> {
+    if (validate !== undefined || this.#config?.text !== text)
+      this.#config = { text, written: this.#write(this.config, text, validate) };
     await this.#config.written.catch((error: unknown) => {
       this.#config = undefined;
       throw error;
@@ -67,11 +67,11 @@ export class RouterFiles {
     await this.#write(join(this.#folder, freedFile(service)), freedList(ids));
   }
 
-  async #write(path: string, text: string, judge?: (file: string) => Promise<void>): Promise<void> {
+  async #write(path: string, text: string, validate?: (file: string) => Promise<void>): Promise<void> {
     const write = this.#writing.then(async () => {
       const next = `${path}.next`;
       await writeFile(next, text, { mode: 0o600, flush: true });
-      await judge?.(next);
+      await validate?.(next);
       await rename(next, path);
     });
     this.#writing = write.catch(() => undefined);

@@ -34,18 +34,21 @@ export const SPEC_RULES: RulesByPath = {
     },
     {
       rule: '!has(self.migrations) || has(self.database)',
-      message: 'migrations: there is no database beside it',
+      message: 'migrations: there is no database to migrate',
     },
-    { rule: '!has(self.ledger) || has(self.database)', message: 'ledger: there is no database beside it' },
+    {
+      rule: '!has(self.ledger) || has(self.database)',
+      message: 'ledger: there is no database to store it in',
+    },
     {
       rule: "!has(self.ledger) || !('ledger' in self.services)",
-      message: 'a service cannot be called ledger beside a ledger',
+      message: 'a service cannot be called ledger when the application has a ledger',
     },
   ],
   services: [
     {
       rule: `self.all(name, !(name in ${celList(PART_NAMES)}))`,
-      message: `a service cannot be called ${PART_NAMES.join(', ')}, which are parts of every application`,
+      message: `a service cannot be called ${PART_NAMES.join(', ')}, which are components of every application`,
     },
   ],
   'services.*': [
@@ -55,7 +58,7 @@ export const SPEC_RULES: RulesByPath = {
     },
     {
       rule: '!has(self.port) || !has(self.health) && !has(self.stateful)',
-      message: 'health, stateful: nobody asks a service with port: none',
+      message: 'health, stateful: a service with port: none gets no requests or probes',
     },
   ],
   'services.*.stateful': [
@@ -67,7 +70,7 @@ export const SPEC_RULES: RulesByPath = {
   'services.*.env': [
     {
       rule: `self.all(name, !(name in ${celList(GIVEN_VARIABLES)}))`,
-      message: `${GIVEN_VARIABLES.join(', ')} are given by Holdfast itself`,
+      message: `${GIVEN_VARIABLES.join(', ')} are set by Holdfast itself`,
     },
   ],
   'services.*.env.*': [ON_A_CLUSTER],
@@ -100,7 +103,7 @@ export const SPEC_RULES: RulesByPath = {
       rule:
         "self.topology != 'external' || !(has(self.name) || has(self.memory) || has(self.storage) || " +
         'has(self.storageClass) || has(self.existingSecret) || has(self.resources))',
-      message: 'with topology external the server is your own: only url and replicas can stand beside it',
+      message: 'with topology external the server is your own: only url and replicas are allowed',
     },
     {
       rule: "self.topology in ['replication', 'galera'] || !has(self.instances)",

@@ -51,33 +51,33 @@ export interface Announced {
 }
 
 export class ConfigMapLease implements LeaseStore {
-  readonly #parts: ConfigMapLeaseParts;
+  readonly #deps: ConfigMapLeaseParts;
   /** The last version that this process wrote or fetched, which the watch may not have delivered yet. */
   #latest: ConfigMap | undefined;
   /** The highest lease version that this process has read or written. */
   #version = 0;
-  readonly #told = new Map<string, string>();
+  readonly #published = new Map<string, string>();
 
-  constructor(parts: ConfigMapLeaseParts) {
-    this.#parts = parts;
-    parts.watched?.onChange(() => (this.#latest = undefined));
+  constructor(deps: ConfigMapLeaseParts) {
+    this.#deps = deps;
+    deps.watched?.onChange(() => (this.#latest = undefined));
   }
 
   /** Returns the last published address of a member's pod. */
   addressOf(id: string): string | undefined {
-    return this.#lastTold(ADDRESS + id);
+    return this.#lastPublished(ADDRESS + id);
   }
 
   /** Returns whether a member is running without the shared certificate. */
   lacksCertificate(id: string): boolean {
     const address = this.addressOf(id);
-    return address !== undefined && this.#lastTold(CERTIFICATE + id) !== address;
+    return address !== undefined && this.#lastPublished(CERTIFICATE + id) !== address;
   }
 
-  #lastTold(key: string): string | undefined {
+  #lastPublished(key: string): string | undefined {
     const told = this.#watched()?.data?.[key];
-    if (told !== undefined) this.#told.set(key, told);
-    return this.#told.get(key);
+    if (told !== undefined) this.#published.set(key, told);
+    return this.#published.get(key);
   }
 
   /** Publishes this member's address, and publishes it again whenever it goes missing. */
@@ -93,13 +93,13 @@ export class ConfigMapLease implements LeaseStore {
   }
 
   async read(signal: AbortSignal): Promise<Lease> {
-    const { watched } = this.#parts;
-    if (watched === undefined) return leaseIn(await this.#ask(signal));
+    const { watched } = this.#deps;
+    if (watched === undefined) return leaseIn(await this.#fetch(signal));
     await abortable(watched.synced, signal);
     const lease = leaseIn(this.#newest());
     // An older version may only mean that the watch is lagging, so it is confirmed with a request.
     const isOlder = lease.version < this.#version;
-    const confirmed = isOlder ? leaseIn(await this.#ask(signal)) : lease;
+    const confirmed = isOlder ? leaseIn(await this.#fetch(signal)) : lease;
     this.#version = Math.max(this.#version, confirmed.version);
     return confirmed;
   }
@@ -112,7 +112,7 @@ export class ConfigMapLease implements LeaseStore {
     const next: Lease = { ...before, version: before.version + 1, ...change };
     const data = { [LEASE]: JSON.stringify(next), [WRITER]: randomUUID() };
     let map = this.#newest();
-    if (map === undefined || leaseIn(map).version !== before.version) map = await this.#ask(signal);
+    if (map === undefined || leaseIn(map).version !== before.version) map = await this.#fetch(signal);
     for (;;) {
       const lease = leaseIn(map);
       // The previous write may have succeeded even though its response was lost.
@@ -122,7 +122,7 @@ export class ConfigMapLease implements LeaseStore {
         this.#version = next.version;
         return { isDone: true, lease: next };
       }
-      map = await this.#askAgain(signal);
+      map = await this.#fetchWithRetry(signal);
     }
   }
 
@@ -144,7 +144,7 @@ export class ConfigMapLease implements LeaseStore {
 
   async news(signal: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const forget = this.#parts.watched?.onChange(resolve);
+    const forget = this.#deps.watched?.onChange(resolve);
     const timer = setTimeout(resolve, LOOK_INTERVAL);
     signal.addEventListener('abort', () => resolve(), { once: true });
     await promise;
@@ -157,23 +157,23 @@ export class ConfigMapLease implements LeaseStore {
   }
 
   #watched(): ConfigMap | undefined {
-    const { watched, namespace, name } = this.#parts;
+    const { watched, namespace, name } = this.#deps;
     return watched?.get(keyOf({ namespace, name }));
   }
 
-  async #ask(signal: AbortSignal): Promise<ConfigMap | undefined> {
-    const { client, namespace, name } = this.#parts;
+  async #fetch(signal: AbortSignal): Promise<ConfigMap | undefined> {
+    const { client, namespace, name } = this.#deps;
     const selector = { namespace, fieldSelector: `metadata.name=${name}` };
     const { items } = await client.list<ConfigMap>(RESOURCE_TYPES.ConfigMap, selector, signal);
     [this.#latest] = items;
     return this.#latest;
   }
 
-  async #askAgain(signal: AbortSignal): Promise<ConfigMap | undefined> {
+  async #fetchWithRetry(signal: AbortSignal): Promise<ConfigMap | undefined> {
     for (;;) {
       signal.throwIfAborted();
       try {
-        return await this.#ask(signal);
+        return await this.#fetch(signal);
       } catch (error) {
         if (!(error instanceof KubeUnreachable)) throw error;
         await sleepOrThrow(AGAIN, signal);
@@ -182,14 +182,14 @@ export class ConfigMapLease implements LeaseStore {
   }
 
   #patch(patch: object, signal: AbortSignal): Promise<ConfigMap> {
-    const { client, namespace, name } = this.#parts;
+    const { client, namespace, name } = this.#deps;
     return client.mergePatch<ConfigMap>(RESOURCE_TYPES.ConfigMap, { namespace, name }, patch, { signal });
   }
 }
 
 /** @throws OperationError when the ConfigMap is missing; only an empty ConfigMap means that there is no lease yet */
 export function leaseIn(map: ConfigMap | undefined): Lease {
-  if (map === undefined) throw new OperationError('the ConfigMap that says who is the primary is missing');
+  if (map === undefined) throw new OperationError('the ConfigMap with the database lease is missing');
   const text = map.data?.[LEASE];
   return text === undefined ? NO_LEASE : parseLease(text);
 }

@@ -1,5 +1,6 @@
 /** Gives a database pod access to the lease through its service account. */
 import { messageOf } from '../../../base/errors.ts';
+import type { Log } from '../../../base/log.ts';
 import { inClusterConnection, type Environment } from '../../../kube/connection.ts';
 import { Informer } from '../../../kube/informer.ts';
 import { KubeClient } from '../../../kube/kube-client.ts';
@@ -15,7 +16,7 @@ const PACE = { delays: { first: 50, most: 500 } };
 
 interface PodSurroundings {
   readonly env: Environment;
-  readonly log: (line: string) => void;
+  readonly log: Log;
   /** Stops the watch. */
   readonly signal: AbortSignal;
 }
@@ -33,7 +34,7 @@ export async function podLease(name: string, { env, log, signal }: PodSurroundin
     namespace,
     fieldSelector: `metadata.name=${name}`,
     random: Math.random,
-    onError: (error) => log(messageOf(error)),
+    onError: (error) => log(messageOf(error), 'warn'),
     pace: PACE,
   });
   // Open connections would keep the process from exiting.

@@ -47,11 +47,11 @@ export interface SingleAgentsParts {
 }
 
 export class SingleAgents {
-  readonly #parts: SingleAgentsParts;
+  readonly #deps: SingleAgentsParts;
   readonly #polled = new Map<string, Polled>();
 
-  constructor(parts: SingleAgentsParts) {
-    this.#parts = parts;
+  constructor(deps: SingleAgentsParts) {
+    this.#deps = deps;
   }
 
   /** Returns the pod's latest report and keeps polling it. Without a pod, polling stops. */
@@ -81,8 +81,8 @@ export class SingleAgents {
   }
 
   async #poll(app: string, polled: Polled, how: { address: string; interval: number }): Promise<void> {
-    const { ask, wake } = this.#parts;
-    const signal = AbortSignal.any([this.#parts.signal, polled.end.signal]);
+    const { ask, wake } = this.#deps;
+    const signal = AbortSignal.any([this.#deps.signal, polled.end.signal]);
     while (!signal.aborted) {
       const report = await ask(how.address);
       if (!signal.aborted && report !== undefined && !isDeepStrictEqual(report, polled.report)) {

@@ -52,26 +52,26 @@ export interface Surroundings {
  * Returns the objects of the Secrets, the database and the ledger.
  * @throws UserError when the file refers to something that the cluster lacks
  */
-export function foundation(app: App, around: Surroundings): WantedObject[] {
-  const input = { app, ...around };
-  const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], around));
+export function foundation(app: App, context: Surroundings): WantedObject[] {
+  const input = { app, ...context };
+  const revision = digest(secretValues([urlSource(app, MIGRATOR_KEY)], context));
   return [...secretObjects(input), ...databaseObjects(input), ...ledgerObjects({ ...input, revision })];
 }
 
 /** Returns the objects of all services. */
-export function serviceLayer(app: App, around: Surroundings): WantedObject[] {
-  return app.services.flatMap((service) => serviceObjects(inputOf(app, service, around)));
+export function serviceLayer(app: App, context: Surroundings): WantedObject[] {
+  return app.services.flatMap((service) => serviceObjects(inputOf(app, service, context)));
 }
 
 /** Returns the objects of the routers. */
-export function routerLayer(app: App, around: Surroundings): WantedObject[] {
-  return routerObjects({ app, ...around, structure: routingStructure(app, around.namespace) });
+export function routerLayer(app: App, context: Surroundings): WantedObject[] {
+  return routerObjects({ app, ...context, structure: routingStructure(app, context.namespace) });
 }
 
 /** Returns the revision hash of each service. */
-export function templates(app: App, around: Surroundings): Record<string, string> {
+export function templates(app: App, context: Surroundings): Record<string, string> {
   return Object.fromEntries(
-    app.services.map((service) => [service.name, templateOf(inputOf(app, service, around))]),
+    app.services.map((service) => [service.name, templateOf(inputOf(app, service, context))]),
   );
 }
 
@@ -81,8 +81,8 @@ export function migrationSource({ migrations }: App): MigrationFiles | undefined
   return migrations?.configMap === undefined ? undefined : { configMap: migrations.configMap };
 }
 
-function inputOf(app: App, service: Service, around: Surroundings): ServiceInput {
-  const { namespace, owner, restarts, ipv6, lacksZones, isBeingReleased } = around;
+function inputOf(app: App, service: Service, context: Surroundings): ServiceInput {
+  const { namespace, owner, restarts, ipv6, lacksZones, isBeingReleased } = context;
   const files = migrationSource(app);
   const input: ServiceInput = {
     app,
@@ -90,16 +90,16 @@ function inputOf(app: App, service: Service, around: Surroundings): ServiceInput
     namespace,
     owner,
     ...defined({ ipv6, lacksZones, isBeingReleased }),
-    count: around.count(service),
-    exists: around.deployed(service.name) !== undefined,
+    count: context.count(service),
+    exists: context.deployed(service.name) !== undefined,
     revision: digest([
-      secretValues(secretsOf(app, service), around),
+      secretValues(secretsOf(app, service), context),
       restarts[service.name] ?? 0,
       ...app.imagePullSecrets,
     ]),
-    added: { images: around.images, ...(files === undefined ? {} : { files }) },
+    added: { images: context.images, ...(files === undefined ? {} : { files }) },
   };
-  return { ...input, ...defined({ kept: podInForce(input, around) }) };
+  return { ...input, ...defined({ kept: podInForce(input, context) }) };
 }
 
 /**

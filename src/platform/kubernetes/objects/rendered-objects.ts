@@ -33,11 +33,11 @@ const UID = '00000000-0000-0000-0000-000000000000';
  * @throws UserError for a setting that a cluster does not support
  */
 export function renderedObjects(app: App, { namespace, images }: Rendering): Manifest[] {
-  const around = surroundings(app, { namespace, images });
+  const context = surroundings(app, { namespace, images });
   const files = app.database === undefined ? undefined : migrationSource(app);
   const command = app.database === undefined ? undefined : migrationCommand(app);
-  const { owner } = around;
-  const objects = [...foundation(app, around), ...serviceLayer(app, around), ...routerLayer(app, around)];
+  const { owner } = context;
+  const objects = [...foundation(app, context), ...serviceLayer(app, context), ...routerLayer(app, context)];
   return [
     ...objects.map(({ manifest }) => manifest).map(withoutValues),
     ...(files === undefined

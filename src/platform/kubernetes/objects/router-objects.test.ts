@@ -119,7 +119,7 @@ test('a Secret that is missing, has no usable certificate, or one that ends soon
     /^router\.tls: the Secret "shop-tls": tls\.key is not the key/,
   );
   assert.equal(problem(usable), undefined);
-  assert.match(problem(usable, Date.now() + 85 * 86_400_000) ?? '', /the certificate ends on/);
+  assert.match(problem(usable, Date.now() + 85 * 86_400_000) ?? '', /the certificate expires on/);
   assert.equal(
     certificateProblem(appFromData(FULL), () => undefined, 0),
     undefined,

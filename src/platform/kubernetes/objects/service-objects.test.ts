@@ -19,11 +19,11 @@ import { inSoak } from '../../../../test/support/soak.ts';
 interface Change {
   readonly login?: object;
   readonly spec?: object;
-  readonly around?: Partial<Surroundings>;
+  readonly context?: Partial<Surroundings>;
 }
 
 /** The objects after a change, where those before it are deployed. */
-function changed(before: readonly Manifest[], { login = {}, spec = {}, around = {} }: Change): Manifest[] {
+function changed(before: readonly Manifest[], { login = {}, spec = {}, context = {} }: Change): Manifest[] {
   const services = { ...FULL.services, login: { ...FULL.services.login, ...login } };
   const found = (kind: string, name: string): Manifest | undefined =>
     before.find((object) => object.kind === kind && object.metadata.name === name);
@@ -32,7 +32,7 @@ function changed(before: readonly Manifest[], { login = {}, spec = {}, around = 
     {
       secret: (name) => found('Secret', name),
       deployed: (service) => found('Deployment', `shop-${service}`)?.metadata.annotations,
-      ...around,
+      ...context,
     },
   );
 }
@@ -64,7 +64,7 @@ const OWN: Readonly<Record<string, Change>> = {
   'the time to start': { login: { health: { ready: '/ready', live: '/live', start: '90s' } } },
   'the time to drain': { login: { stateful: { key: { header: 'x-user' }, drain: '90s' } } },
   'the time to stop': { login: { stop: '77s' } },
-  'a restart by hand': { around: { restarts: { login: 1 } } },
+  'a restart by hand': { context: { restarts: { login: 1 } } },
 };
 
 const ELSEWHERE: Readonly<Record<string, Change>> = {
@@ -72,15 +72,15 @@ const ELSEWHERE: Readonly<Record<string, Change>> = {
   'migrations from a ConfigMap': { spec: { migrations: { configMap: 'files' } } },
   'no migrations': { spec: { migrations: undefined } },
   'Holdfast’s images': {
-    around: { images: { ...IMAGES, holdfast: 'holdfast:2', database: 'holdfast-database:2' } },
+    context: { images: { ...IMAGES, holdfast: 'holdfast:2', database: 'holdfast-database:2' } },
   },
-  'addresses of the other family': { around: { ipv6: true } },
+  'addresses of the other family': { context: { ipv6: true } },
   'instance counts': { login: { instances: { min: 3, max: 9 } } },
-  'a number asked for by hand': { around: { count: () => 4 } },
+  'a number asked for by hand': { context: { count: () => 4 } },
   routes: { spec: { routes: { '/elsewhere': 'login', '/': 'pages' } } },
   'the number of routers': { spec: { router: { instances: 5 } } },
   'the database’s memory': { spec: { database: { topology: 'single', storage: '2Gi', memory: '512Mi' } } },
-  'a restart of another service': { around: { restarts: { pages: 1 } } },
+  'a restart of another service': { context: { restarts: { pages: 1 } } },
 };
 
 for (const [what, change] of Object.entries(OWN)) {
@@ -98,7 +98,7 @@ for (const [what, change] of Object.entries(ELSEWHERE)) {
     const before = deployed();
     const after = changed(before, change);
     assert.deepEqual(template(after), template(before));
-    if (change.around?.restarts === undefined)
+    if (change.context?.restarts === undefined)
       assert.deepEqual(template(after, 'pages'), template(before, 'pages'));
   });
 }
@@ -109,12 +109,12 @@ test('any mix of changes replaces instances exactly when one of them is the serv
   fc.assert(
     fc.property(fc.subarray(changes, { maxLength: 4 }), (mix) => {
       const all = mix.reduce<Required<Change>>(
-        (sum, [, { login, spec, around }]) => ({
+        (sum, [, { login, spec, context }]) => ({
           login: { ...sum.login, ...login },
           spec: { ...sum.spec, ...spec },
-          around: { ...sum.around, ...around },
+          context: { ...sum.context, ...context },
         }),
-        { login: {}, spec: {}, around: {} },
+        { login: {}, spec: {}, context: {} },
       );
       // A later change of the same key takes an earlier one back.
       const isOwn = mix.some(([what, { login = {} }]) => {
@@ -122,7 +122,7 @@ test('any mix of changes replaces instances exactly when one of them is the serv
           ([key, value]) => (all.login as Record<string, unknown>)[key] === value,
         );
         return (
-          what in OWN && stands && (what !== 'a restart by hand' || all.around.restarts?.['login'] === 1)
+          what in OWN && stands && (what !== 'a restart by hand' || all.context.restarts?.['login'] === 1)
         );
       });
       const after = changed(before, all);
@@ -136,7 +136,7 @@ test('any mix of changes replaces instances exactly when one of them is the serv
 test('a rotated secret replaces the instances that have it, and says nothing of what it is', () => {
   const before = deployed();
   const after = changed(before, {
-    around: { secret: (name) => (name === 'mail' ? secret('bmV3') : stored(before, name)) },
+    context: { secret: (name) => (name === 'mail' ? secret('bmV3') : stored(before, name)) },
   });
   assert.notDeepEqual(template(after), template(before));
   assert.deepEqual(template(after, 'pages'), template(before, 'pages'));
@@ -145,7 +145,7 @@ test('a rotated secret replaces the instances that have it, and says nothing of 
 test('before anything is in force, instances wait for the set that is wanted, not for one that failed', () => {
   const migrations = { image: 'migrations:2' };
   const filesOf = (isInForce: boolean): unknown => {
-    const after = changed(deployed(), { spec: { migrations }, around: { isInForce } });
+    const after = changed(deployed(), { spec: { migrations }, context: { isInForce } });
     return (template(after)?.spec['initContainers'] as readonly { image: string }[] | undefined)?.[0]?.image;
   };
   assert.deepEqual([filesOf(false), filesOf(true)], ['migrations:2', 'migrations:1']);
@@ -154,7 +154,7 @@ test('before anything is in force, instances wait for the set that is wanted, no
 test('an instance that is replaced anyway gets what Holdfast adds as it is by now', () => {
   const before = deployed();
   const images = { ...IMAGES, holdfast: 'holdfast:2', database: 'holdfast-database:2' };
-  const after = changed(before, { login: { image: 'login:2' }, around: { images } });
+  const after = changed(before, { login: { image: 'login:2' }, context: { images } });
   const initContainers = (template(after)?.spec['initContainers'] ?? []) as readonly { image: string }[];
   assert.deepEqual(
     initContainers.map(({ image }) => image),

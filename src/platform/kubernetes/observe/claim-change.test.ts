@@ -62,7 +62,7 @@ test('what a volume can’t be given is told with what to write instead', () => 
   );
   assert.match(
     problemOf(database(2 * GIBIBYTE, 'rigid'), claim('Bound', 'fast')),
-    /keeps it\. Write storageClass: fast/,
+    /cannot be changed\. Write storageClass: fast/,
   );
   assert.match(
     problemOf(database(3 * GIBIBYTE), claim('Bound', 'rigid')),

@@ -46,7 +46,7 @@ export function claimProblem(
   if (present === undefined) return undefined;
   if (wanted !== undefined && wanted !== present)
     return (
-      `database.storageClass is ${wanted}, but the volume was made with ${present} and keeps it. ` +
+      `database.storageClass is ${wanted}, but the volume was created with ${present}, which cannot be changed. ` +
       `Write storageClass: ${present}, or leave it out`
     );
   return sizeProblem(database.storage, claim.spec, canGrow(present, classes));

@@ -224,7 +224,7 @@ function seenDatabase(
 
 function noPrimary(members: readonly DatabaseMember[]): string {
   const causes = members.flatMap(({ id, problem }) => (problem === undefined ? [] : [`${id}: ${problem}`]));
-  return ['no server is the primary yet', ...causes].join('; ');
+  return ['no primary has been elected yet', ...causes].join('; ');
 }
 
 function externalAddress(database: App['database']): { address?: string } {

@@ -83,7 +83,7 @@ function lost(pod: Pod, isLeaving: boolean): string {
 function noStorage({ claim, hasDefaultStorage }: DatabaseInput): string | undefined {
   if (claim?.status?.phase !== 'Pending' || hasDefaultStorage) return undefined;
   return (
-    'its volume is not provided: this cluster has no default storage class. ' +
+    'its volume is not provisioned: this cluster has no default storage class. ' +
     'Name one: database.storageClass (kubectl get storageclass)'
   );
 }

@@ -187,7 +187,7 @@ const TROUBLES: Readonly<Record<string, [Case, RegExp, boolean, InstanceObservat
         containerStatuses: [],
       },
     },
-    /^no node takes it: 0\/2 nodes are available/,
+    /^it cannot be scheduled: 0\/2 nodes are available/,
     false,
     'starting',
   ],

@@ -88,7 +88,7 @@ export function membersChange(
   if (length > 0)
     return defined({
       held,
-      changing: `${length} of ${pods.length} servers are started anew, one after the other`,
+      changing: `${length} of ${pods.length} servers are being restarted, one at a time`,
     });
   const { topology } = app.database;
   const lease = leaseOf(view, ref);

@@ -174,7 +174,7 @@ test('a Job counts as unable to start when its youngest pod says why, or after f
   const after = (minutes: number, ...pods: Pod[]): string | undefined =>
     startProblem(own, { pods, now: Date.parse(made) + minutes * 60_000 })?.match(/\((.*)\)/)?.[1];
   const noNode = podWith({ conditions: [{ type: 'PodScheduled', status: 'False', message: '0/2 nodes' }] });
-  assert.equal(after(0, noNode), 'no node takes it: 0/2 nodes');
+  assert.equal(after(0, noNode), 'it cannot be scheduled: 0/2 nodes');
   assert.deepEqual([after(4), after(6)], [undefined, 'see: kubectl describe job shop-migrate-set1']);
   const creating = podWith({ phase: 'Pending' });
   assert.deepEqual(

@@ -91,7 +91,7 @@ function outdatedMembers({ view, wanted, ...ref }: ObjectsInput): ObjectObservat
   const { isOutdated, successor } = verdictOf(wanted.app, view, ref);
   if (isOutdated) return [lease];
   if (successor !== undefined)
-    return [{ ...lease, state: 'different', difference: `${successor} is to take the writes` }];
+    return [{ ...lease, state: 'different', difference: `${successor} is to become the primary` }];
   const next = memberToEnd(wanted.app, view, ref);
   return next === undefined ? [] : [{ ...about, kind: 'Pod', name: next }];
 }

@@ -29,7 +29,7 @@ test('so is a pod of the routers or the ledger', () => {
       const deployment = { metadata, spec: { replicas: 2 }, status: { availableReplicas } };
       return degraded({ pods, deployments: { router: undefined, ledger: undefined, [part]: deployment } });
     };
-    assert.deepEqual(having(1), [`${part}: 1 of 2 pods are ready (one: no node takes it: no memory)`]);
+    assert.deepEqual(having(1), [`${part}: 1 of 2 pods are ready (one: it cannot be scheduled: no memory)`]);
     assert.deepEqual(having(2), []);
   }
 });

@@ -40,7 +40,11 @@ test('what Kubernetes says of an older generation says nothing of this one', () 
 
 test('a rollout says how far it is, and what is wrong with an instance that fails', () => {
   const failing = { id: 'shop-web-9', failed: true, problem: 'web: ImagePullBackOff' } as InstanceObservation;
-  const waiting = { id: 'shop-web-8', failed: false, problem: 'no node takes it' } as InstanceObservation;
+  const waiting = {
+    id: 'shop-web-8',
+    failed: false,
+    problem: 'it cannot be scheduled',
+  } as InstanceObservation;
   const halfway = deployment({ ...DONE, availableReplicas: 1 });
   assert.equal(observeRollout(halfway, [waiting], 0).problem, '1 of 2 ready');
   assert.equal(

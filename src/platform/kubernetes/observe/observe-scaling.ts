@@ -27,9 +27,9 @@ function observed(autoscaler: HorizontalPodAutoscaler | undefined): ScalingObser
   const active = autoscaler && conditionOf(autoscaler, 'ScalingActive');
   if (active === undefined || active.status === 'Unknown') return { state: 'unknown' };
   if (active.status === 'True') return { state: 'active' };
-  const { message = active.reason ?? 'it does not say why' } = active;
+  const { message = active.reason ?? 'no reason given' } = active;
   const problem = NO_METRICS_API.test(message)
-    ? `the cluster gives no figures of load. Install a metrics server: ${INSTALL_METRICS_SERVER}`
+    ? `the cluster provides no resource metrics. Install a metrics server: ${INSTALL_METRICS_SERVER}`
     : message;
   return { state: 'blind', problem };
 }

@@ -35,7 +35,7 @@ export function podProblem(pod: Pod, silent: ReadonlySet<string>): PodProblem | 
 function unscheduled(pod: Pod): PodProblem | undefined {
   const scheduled = conditionOf(pod, 'PodScheduled');
   if (scheduled === undefined || scheduled.status === 'True') return undefined;
-  return { text: join('no node takes it', scheduled.message), failed: false };
+  return { text: join('it cannot be scheduled', scheduled.message), failed: false };
 }
 
 function containerProblem(pod: Pod): PodProblem | undefined {
@@ -86,9 +86,9 @@ function endProblem(
   last: string | undefined,
 ): PodProblem | undefined {
   if (state?.terminated !== undefined && state.terminated.exitCode !== 0)
-    return { text: join(`${name} ended`, last), failed: restartCount > 0 };
+    return { text: join(`${name} exited`, last), failed: restartCount > 0 };
   if (ready || last === undefined || restartCount === 0) return undefined;
-  return { text: join(`${name} was started again`, last), failed: false };
+  return { text: join(`${name} was restarted`, last), failed: false };
 }
 
 /** Describes a container's last exit: the cause or exit code, and its last output. */

@@ -13,7 +13,7 @@ export function readinessOf(object: AppObject): Readiness {
   const seen = Number(object.status?.['observedGeneration'] ?? 0);
   const isTaken = object.status?.['takesReleases'] !== true || untakenRelease(object) === undefined;
   if (seen < (object.metadata.generation ?? 1) || !isTaken)
-    return { state: 'unseen', message: 'the controller has not looked at the latest change yet' };
+    return { state: 'unseen', message: 'the controller has not observed the latest change yet' };
   const stalled = appCondition(object, 'Stalled');
   if (stalled?.status === 'True') return { state: 'stalled', message: messageOf(stalled) };
   const ready = appCondition(object, 'Ready');
@@ -26,7 +26,7 @@ function stateOf(ready: Condition | undefined): Readiness['state'] {
 }
 
 function messageOf(condition: Condition | undefined): string {
-  return condition?.message ?? 'nothing is known yet';
+  return condition?.message ?? 'no status has been reported yet';
 }
 
 export function appCondition({ status }: AppObject, type: string): Condition | undefined {

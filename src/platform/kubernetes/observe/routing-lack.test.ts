@@ -42,9 +42,9 @@ const without = (login: RouterState['services'][string] | undefined): RouterStat
 });
 
 for (const [what, state, lack] of [
-  ['can’t be asked', undefined, /does not say by what it routes .*8081/],
+  ['can’t be asked', undefined, /does not report its routing state .*8081/],
   ['does not serve', { ...STATE, ready: false }, /does not serve yet/],
-  ['has other routes', { ...STATE, generation: 'one' }, /does not have the routes in force yet/],
+  ['has other routes', { ...STATE, generation: 'one' }, /has not loaded the current routes yet/],
   ['does not know a service', without(undefined), /epoch 7 of login/],
   ['has no table', without({ servers: [server('a')] }), /epoch 7 of login/],
   [

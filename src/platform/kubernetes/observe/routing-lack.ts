@@ -65,9 +65,9 @@ export function servingRouters(pods: readonly Pod[], silent: ReadonlySet<string>
  */
 export function routingLack(state: RouterState | undefined, expected: ExpectedRouting): string | undefined {
   if (state === undefined)
-    return 'does not say by what it routes (a NetworkPolicy has to let the controller reach its port 8081)';
+    return 'does not report its routing state (a NetworkPolicy has to let the controller reach its port 8081)';
   if (!state.ready) return 'does not serve yet';
-  if (state.generation !== expected.structure) return 'does not have the routes in force yet';
+  if (state.generation !== expected.structure) return 'has not loaded the current routes yet';
   const lacks = Object.entries(expected.services).map(([name, service]) =>
     serviceLack(name, state.services[name], service),
   );

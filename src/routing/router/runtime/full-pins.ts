@@ -9,5 +9,5 @@ export function fullPins(tables: string): string | undefined {
   const full = found.filter(([, , size, used]) => Number(used) >= Number(size) * NEARLY);
   if (full.length === 0) return undefined;
   const counts = full.map(([, service, size, used]) => `${service}: ${used} of ${size}`);
-  return `the router soon forgets where users have their sessions (${counts.join(', ')}); a shorter "idle" helps`;
+  return `the router's stick table is nearly full, so it will soon drop sticky sessions (${counts.join(', ')}); a shorter "idle" helps`;
 }

@@ -85,7 +85,9 @@ export class RuntimeSocket {
       socket.destroy();
     }
     if (!last.endsWith('\n')) {
-      throw new RouterUnreachable(`The router broke off its answer to "${firstLine(command)}"`);
+      throw new RouterUnreachable(
+        `The router closed the connection during its reply to "${firstLine(command)}"`,
+      );
     }
   }
 }

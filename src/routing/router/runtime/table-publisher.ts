@@ -41,12 +41,12 @@ export class TablePublisher {
 
   /** Returns the active epoch of a stateful service, or undefined if its map has none. */
   async epoch(service: string, signal?: AbortSignal): Promise<number | undefined> {
-    return (await this.#inForce(service, signal))?.epoch;
+    return (await this.#activeEpochs(service, signal))?.epoch;
   }
 
   /** See `HaproxyRouter.publishTable`. */
   async publish(table: OwnerTable, signal?: AbortSignal): Promise<void> {
-    const inForce = await this.#inForce(table.service, signal);
+    const inForce = await this.#activeEpochs(table.service, signal);
     if (!isNewer(table, inForce)) return;
     const base = this.#base(table.service, inForce);
     const whole = ownerMap(table);
@@ -56,7 +56,7 @@ export class TablePublisher {
     } else {
       await this.#swap(mapFile(table.service), whole, table, signal);
       // This is unnecessary if HAProxy had no delta yet.
-      if (isNewer(table, await this.#inForce(table.service, signal)))
+      if (isNewer(table, await this.#activeEpochs(table.service, signal)))
         await this.#swap(changesFile(table.service), changesMap(table, table), table, signal);
     }
     this.#known.set(table.service, {
@@ -95,11 +95,11 @@ export class TablePublisher {
       await this.#socket.tell(`add map @${version} ${map} <<\n${payload}`, signal);
     // If another writer has committed since our `prepare`, even between these two lines, HAProxy rejects the commit,
     // because it never commits a version older than the active one.
-    if (isNewer(table, await this.#inForce(table.service, signal)))
+    if (isNewer(table, await this.#activeEpochs(table.service, signal)))
       await this.#socket.tell(`commit map @${version} ${map}`, signal);
   }
 
-  async #inForce(service: string, signal: AbortSignal | undefined): Promise<InForce | undefined> {
+  async #activeEpochs(service: string, signal: AbortSignal | undefined): Promise<InForce | undefined> {
     const questions = [mapFile(service), changesFile(service)].map((map) => `get map ${map} ${EPOCH_ENTRY}`);
     const [map, changes] = (await this.#socket.askAll(questions, signal)).map(mapValue);
     const epoch = epochInForce(map, changes);
@@ -112,7 +112,7 @@ function isNewer({ service, epoch }: OwnerTable, inForce: InForce | undefined): 
   const present = inForce?.epoch ?? 0;
   if (present <= epoch) return present < epoch;
   throw new OperationError(
-    `The router has epoch ${present} of ${service}'s owner table in force and does not go back to ${epoch}`,
+    `The router has epoch ${present} of ${service}'s owner table and does not go back to ${epoch}`,
   );
 }
 
