@@ -13,7 +13,7 @@ const failure = (more: object): Buffer =>
   frame(0x82, `\x03${JSON.stringify({ status: 'Failure', message: 'long'.repeat(80), ...more })}`);
 const codeOf = (...frames: Buffer[]): number | undefined => exitCodeIn(Buffer.concat(frames));
 
-test('the exit code is found among output, pings and the end, also in parts', () => {
+test('the exit code is found among output, pings and the close frame, even when fragmented', () => {
   assert.equal(
     codeOf(frame(0x82, '\x01hello'), frame(0x89, ''), frame(0x82, SUCCESS), frame(0x88, '\x03x')),
     0,
@@ -22,7 +22,7 @@ test('the exit code is found among output, pings and the end, also in parts', ()
   assert.equal(codeOf(failure({ details: { causes: [{ reason: 'ExitCode', message: '127' }] } })), 127);
 });
 
-test('a command that was not started, or whose end was not heard, has no exit code', () => {
+test('a command that did not start, or whose status never arrived, has no exit code', () => {
   assert.equal(codeOf(failure({ reason: 'InternalError' })), undefined);
   assert.equal(codeOf(frame(0x82, SUCCESS).subarray(0, 9)), undefined);
   assert.equal(codeOf(), undefined);

@@ -7,7 +7,7 @@ function counting(): { make: () => Promise<number>; count: () => number } {
   return { make: () => Promise.resolve(++made), count: () => made };
 }
 
-test('a value is made again only when its time is over', async () => {
+test('a value is recomputed only when it has expired', async () => {
   let now = 0;
   const { make } = counting();
   const get = keptFor(100, make, () => now);
@@ -18,7 +18,7 @@ test('a value is made again only when its time is over', async () => {
   assert.equal(await get(), 2);
 });
 
-test('the value itself can tell until when it is good', async () => {
+test('the expiry time can be derived from the value', async () => {
   let now = 0;
   const { make } = counting();
   const get = keptFor(
@@ -33,7 +33,7 @@ test('the value itself can tell until when it is good', async () => {
   assert.equal(await get(), 2);
 });
 
-test('a fresh value is made although one is kept', async () => {
+test('a fresh value bypasses the cache', async () => {
   const { make } = counting();
   const get = keptFor(100, make, () => 0);
   await get();
@@ -41,14 +41,14 @@ test('a fresh value is made although one is kept', async () => {
   assert.equal(await get(), 2);
 });
 
-test('those who ask at the same time cause one attempt', async () => {
+test('concurrent callers share one attempt', async () => {
   const { make, count } = counting();
   const get = keptFor(100, make, () => 0);
   assert.deepEqual(await Promise.all([get(), get(), get(true)]), [1, 1, 1]);
   assert.equal(count(), 1);
 });
 
-test('a failed attempt is not kept', async () => {
+test('a failed attempt is not cached', async () => {
   let broken = true;
   const get = keptFor(100, () => (broken ? Promise.reject(new Error('no')) : Promise.resolve('yes')));
   await assert.rejects(get(), /no/);

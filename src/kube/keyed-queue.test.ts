@@ -4,7 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import * as fc from 'fast-check';
 import { KeyedQueue, type Timers } from './keyed-queue.ts';
 
-/** Time that passes only when it is told to. */
+/** A clock that only advances when the test says so. */
 class ManualTimers implements Timers {
   #now = 0;
   readonly #due = new Set<{ at: number; callback: () => void }>();
@@ -63,7 +63,7 @@ function bench(work: (key: string) => Promise<void> = () => Promise.resolve(), c
   return { queue, timers, looked, errors, end };
 }
 
-test('a key that is added many times before its turn is looked at once', async () => {
+test('a key that is added many times before its turn is processed once', async () => {
   const { queue, looked, end } = bench();
   for (let time = 0; time < 5; time++) queue.add('a');
   queue.add('b');
@@ -72,7 +72,7 @@ test('a key that is added many times before its turn is looked at once', async (
   await end();
 });
 
-test('a key that is added while it is under way is looked at once more, and not before', async () => {
+test('a key that is added while it is being processed is processed once more afterwards', async () => {
   const gate = Promise.withResolvers<void>();
   const { queue, looked, end } = bench(() => gate.promise, 4);
   queue.add('a');
@@ -87,7 +87,7 @@ test('a key that is added while it is under way is looked at once more, and not 
   await end();
 });
 
-test('other keys go on while one takes long', async () => {
+test('a slow key does not block the others', async () => {
   const gate = Promise.withResolvers<void>();
   const { queue, looked, end } = bench((key) => (key === 'slow' ? gate.promise : Promise.resolve()), 2);
   for (const key of ['slow', 'a', 'b']) queue.add(key);
@@ -97,7 +97,7 @@ test('other keys go on while one takes long', async () => {
   await end();
 });
 
-test('a failure is tried again later each time, up to half a minute', async () => {
+test('a failure is retried with backoff, up to half a minute', async () => {
   const { queue, timers, errors, end } = bench(() => Promise.reject(new Error('no')));
   queue.add('a');
   await turn();
@@ -114,7 +114,7 @@ test('a failure is tried again later each time, up to half a minute', async () =
   await end();
 });
 
-test('after a success failures count from the start', async () => {
+test('a success resets the backoff', async () => {
   let fails = true;
   const { queue, timers, end } = bench(() => (fails ? Promise.reject(new Error('no')) : Promise.resolve()));
   queue.add('a');
@@ -131,7 +131,7 @@ test('after a success failures count from the start', async () => {
   await end();
 });
 
-test('of several wishes for later the earliest counts', async () => {
+test('the earliest of several delayed adds wins', async () => {
   const { queue, timers, looked, end } = bench();
   queue.addAfter('a', 100);
   queue.addAfter('a', 50);
@@ -143,7 +143,7 @@ test('of several wishes for later the earliest counts', async () => {
   await end();
 });
 
-test('when it ends it waits for what is under way, and begins nothing', async () => {
+test('on shutdown it waits for the work in progress and starts nothing new', async () => {
   const gate = Promise.withResolvers<void>();
   const { queue, timers, looked, end } = bench(() => gate.promise);
   queue.add('a');
@@ -160,7 +160,7 @@ test('when it ends it waits for what is under way, and begins nothing', async ()
   assert.deepEqual(looked, ['a']);
 });
 
-test('keys that were added before it runs are looked at when it runs', async () => {
+test('keys that are added before it runs are processed when it runs', async () => {
   const looked: string[] = [];
   const stop = new AbortController();
   const queue = new KeyedQueue({
@@ -177,7 +177,7 @@ test('keys that were added before it runs are looked at when it runs', async () 
   await running;
 });
 
-test('every wish is followed by a look, a key is looked at by one at a time, and nothing is kept', async () => {
+test('every add is followed by processing, no key is processed concurrently, and no state is left', async () => {
   const step = fc.record({ key: fc.constantFrom('a', 'b', 'c'), after: fc.nat(20), fails: fc.boolean() });
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {

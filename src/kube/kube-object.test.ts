@@ -22,7 +22,7 @@ test('a collection without a namespace is that of the whole cluster', () => {
   assert.equal(collectionPath(RESOURCE_TYPES.Node, 'shop'), '/api/v1/nodes');
 });
 
-test('a name cannot leave its place in the path', () => {
+test('a name cannot escape its path segment', () => {
   const path = objectPath(RESOURCE_TYPES.Secret, { namespace: 'a/../b', name: '../x?y' });
   assert.equal(path, '/api/v1/namespaces/a%2F..%2Fb/secrets/..%2Fx%3Fy');
 });

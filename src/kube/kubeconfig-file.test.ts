@@ -33,7 +33,7 @@ users:
   user: { exec: { apiVersion: client.authentication.k8s.io/v1, command: ./bin/login, args: [a], env: null } }
 `;
 
-test('of several files the first that names something counts', () => {
+test('the first file that defines something wins', () => {
   const config = mergeKubeconfigs([
     { path: '/a/config', text: work },
     { path: '/b/config', text: home },
@@ -65,7 +65,7 @@ test('an empty file is an empty configuration', () => {
   assert.deepEqual([config.currentContext, config.contexts.size], [undefined, 0]);
 });
 
-test('what is no kubeconfig is refused with the place, and without its content', () => {
+test('an invalid kubeconfig is rejected with the location, but without its content', () => {
   const refused = (text: string): string => {
     try {
       mergeKubeconfigs([{ path: '/a/config', text }]);

@@ -13,22 +13,22 @@ test('a lease that does not exist is created', () => {
   assert.deepEqual(decide({ lease: undefined, since: 0 }, 'me', 0), { do: 'create' });
 });
 
-test('a lease of ours is renewed, however old it is', () => {
+test('our own lease is renewed, however old it is', () => {
   assert.deepEqual(decide({ lease: leaseOf('me'), since: 0 }, 'me', 1_000_000), { do: 'renew' });
 });
 
-test("somebody else's lease is left alone until it was seen unchanged for its whole duration", () => {
+test('another holder’s lease is left alone until it has been seen unchanged for its whole duration', () => {
   const lease = leaseOf('other');
   assert.deepEqual(decide({ lease, since: 1_000 }, 'me', 15_999), { do: 'wait', holder: 'other' });
   assert.deepEqual(decide({ lease, since: 1_000 }, 'me', 16_000), { do: 'take' });
 });
 
-test('a lease that was given up is taken at once', () => {
+test('a released lease is taken immediately', () => {
   const lease = releasedLease(leaseOf('other'), 0);
   assert.deepEqual(decide({ lease, since: 0 }, 'me', 0), { do: 'take' });
 });
 
-test('a renewal that is seen starts the waiting anew, whatever times the lease itself names', () => {
+test('an observed renewal restarts the wait, whatever times the lease contains', () => {
   const first = seen(undefined, leaseOf('other', '1'), 0);
   const same = seen(first, leaseOf('other', '1'), 9_000);
   assert.equal(same.since, 0);
@@ -37,12 +37,12 @@ test('a renewal that is seen starts the waiting anew, whatever times the lease i
   assert.equal(decide(renewed, 'me', 16_000).do, 'wait');
 });
 
-test('a lease that went and came back is a new one', () => {
+test('a lease that was deleted and recreated counts as new', () => {
   const gone = seen(seen(undefined, leaseOf('other'), 0), undefined, 5_000);
   assert.equal(seen(gone, leaseOf('other'), 6_000).since, 6_000);
 });
 
-test('taking counts a change of leader, renewing does not', () => {
+test('taking a lease counts as a leader transition, and renewing it does not', () => {
   const taken = heldLease(leaseOf('other'), claim, Date.UTC(2026, 0, 2));
   assert.equal(taken.spec?.leaseTransitions, 1);
   assert.equal(taken.spec?.acquireTime, '2026-01-02T00:00:00.000000Z');
@@ -52,6 +52,6 @@ test('taking counts a change of leader, renewing does not', () => {
   assert.equal(renewed.spec?.renewTime, '2026-01-03T00:00:00.000000Z');
 });
 
-test('a lease is written under the version that was seen', () => {
+test('a lease is written with the observed version as its precondition', () => {
   assert.equal(heldLease(leaseOf('other', '7'), claim, 0).metadata.resourceVersion, '7');
 });

@@ -13,7 +13,7 @@ async function all(from: AsyncIterable<string>): Promise<string[]> {
   return found;
 }
 
-test('lines come out whole however the stream is cut, also within a character', async () => {
+test('lines come out whole however the stream is chunked, even within a character', async () => {
   const line = fc.string({ unit: 'grapheme', minLength: 1 }).filter((text) => !text.includes('\n'));
   await fc.assert(
     fc.asyncProperty(fc.array(line), fc.integer({ min: 1, max: 9 }), async (wanted, size) => {
@@ -27,7 +27,7 @@ test('an unfinished last line and empty lines are left out', async () => {
   assert.deepEqual(await all(lines(pieces(Buffer.from('a\n\nb\n{"unfin'), 3))), ['a', 'b']);
 });
 
-test('a line that does not end is given up before it fills the memory', async () => {
+test('an endless line is rejected before it fills the memory', async () => {
   async function* endless(): AsyncGenerator<Buffer, void> {
     for (;;) yield Buffer.alloc(1024 * 1024, 'x');
   }

@@ -16,7 +16,7 @@ function recording(): { store: ObjectStore<KubeObject>; told: string[]; errors: 
   return { store, told, errors };
 }
 
-test('a change is told once, and can be read by then', () => {
+test('listeners are notified of a change once, after it is visible', () => {
   const { store, told } = recording();
   store.onChange((key, now) => assert.equal(store.get(key), now));
   store.set(object('a', '1'));
@@ -27,7 +27,7 @@ test('a change is told once, and can be read by then', () => {
   assert.deepEqual(told, ['shop/a=1', 'shop/a=2', 'shop/a=gone']);
 });
 
-test('a whole list is told as what differs from before', () => {
+test('a full list notifies listeners of the differences only', () => {
   const { store, told } = recording();
   store.replaceAll([object('a', '1'), object('b', '1'), object('c', '1')]);
   told.length = 0;
@@ -35,7 +35,7 @@ test('a whole list is told as what differs from before', () => {
   assert.deepEqual(told, ['shop/a=gone', 'shop/c=2', 'shop/d=1']);
 });
 
-test('who repeats what is told has the same objects', () => {
+test('a listener that replays the notifications ends up with the same objects', () => {
   const version = fc.integer({ min: 1, max: 3 }).map(String);
   const list = fc.uniqueArray(fc.tuple(fc.constantFrom('a', 'b', 'c', 'd'), version), {
     selector: ([name]) => name,
@@ -53,7 +53,7 @@ test('who repeats what is told has the same objects', () => {
   );
 });
 
-test('a listener that throws is reported, and the others are told all the same', () => {
+test('a listener that throws is reported, and the others are still notified', () => {
   const { store, told, errors } = recording();
   store.onChange(() => {
     throw new Error('broken listener');
@@ -65,7 +65,7 @@ test('a listener that throws is reported, and the others are told all the same',
   assert.match(String(errors[0]), /broken listener/);
 });
 
-test('a listener that was taken back is told nothing', () => {
+test('an unsubscribed listener is not notified', () => {
   const { store } = recording();
   const end = store.onChange(() => assert.fail());
   end();

@@ -4,7 +4,7 @@ import { proxyFor } from './proxy.ts';
 
 const PROXY = 'http://proxy.example:3128';
 
-test('a server is reached through the proxy for its protocol, by either spelling', () => {
+test('a server is reached through the proxy for its protocol, in upper or lower case', () => {
   assert.equal(proxyFor('https://k.example:6443', {}), undefined);
   assert.equal(proxyFor('https://k.example', { HTTPS_PROXY: PROXY, https_proxy: 'http://other' }), PROXY);
   assert.equal(proxyFor('https://k.example', { HTTPS_PROXY: '', https_proxy: 'proxy.example:3128' }), PROXY);
@@ -12,7 +12,7 @@ test('a server is reached through the proxy for its protocol, by either spelling
   assert.equal(proxyFor('http://k.example', { HTTP_PROXY: PROXY }), PROXY);
 });
 
-test('a proxy of another kind is refused without its password', () => {
+test('an unsupported kind of proxy is rejected without showing its password', () => {
   const env = { HTTPS_PROXY: 'socks5://me:geheim@proxy.example' };
   assert.throws(() => proxyFor('https://k.example', env), /^(?!.*geheim).*HTTPS_PROXY must be the URL/);
 });

@@ -6,7 +6,7 @@ import type { CopiedTable } from '../routing/hand-over/copied-table.ts';
 import { draftOf, followingTable } from '../routing/hand-over/following-table.ts';
 import { HandOverWork, tellEverybody, type FormedTable } from './hand-over-work.ts';
 
-test('everybody is told at once; who is needed is waited for, and nobody else for long', async () => {
+test('a table is sent to all instances at once, and only the involved ones are awaited for long', async () => {
   const told: string[] = [];
   const taken = new Map<string, () => void>();
   const tell = (url: string): Promise<void> => {
@@ -23,7 +23,7 @@ test('everybody is told at once; who is needed is waited for, and nobody else fo
   await over;
 });
 
-/** The first owns everything, and the second has the copies. */
+/** The first member owns every slot, and the second is the backup owner. */
 function tableOf(...members: readonly Member[]): CopiedTable {
   const draft = draftOf(undefined, members);
   draft.owners.fill(0);
@@ -33,7 +33,7 @@ function tableOf(...members: readonly Member[]): CopiedTable {
 
 const about = { kind: 'hand-over', service: 'login', epoch: 2, as: 'owner', reason: '' } as const;
 
-test('slots are handed over some at a time, and whoever refuses changes is told the whole table', async () => {
+test('slots are handed off in batches, and an instance that rejects a delta gets the full table', async () => {
   await using giver = await givingInstance('a');
   await using taker = await givingInstance('b', { isPlain: true });
   const [from, to] = [giver.member, taker.member];
@@ -51,7 +51,7 @@ test('slots are handed over some at a time, and whoever refuses changes is told 
   assert.equal(work.activity('login').isBusy, false);
 });
 
-test('a hand-over ends early when another instance leaves, and not when its own does', async () => {
+test('a handoff stops early when another instance starts draining, but not when its own source does', async () => {
   for (const [leaving, asked] of [
     ['b/1', [1]],
     ['a/1', [1, 1, 1]],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PostponedSlots } from './postponed-slots.ts';
 
-test('slots that were asked for and not given are left alone for a while', (t) => {
+test('slots that were requested but not moved are postponed for a while', (t) => {
   let now = 0;
   t.mock.method(performance, 'now', () => now);
   const postponed = new PostponedSlots();

@@ -27,7 +27,7 @@ test('a mismatch on a machine names both sides, by their code where the versions
   );
 });
 
-test('a mismatch on a cluster names every part, and says which to upgrade', () => {
+test('a mismatch on a cluster names every component, and says which to upgrade', () => {
   assert.equal(clusterMismatch({ cli: '0.3.0' }), undefined);
   assert.equal(clusterMismatch({ cli: '0.3.0', controller: '0.3.0', chart: '0.3.0' }), undefined);
   assert.deepEqual(clusterMismatch({ cli: '0.3.0', controller: UNREPORTED, chart: '0.3.0' }), {

@@ -8,7 +8,7 @@ import { steadyTable } from './tables/steady.ts';
 
 const table = steadyTable(undefined, 'login', alike(['login-1']));
 
-test('a user without a pin is where the table says', () => {
+test('a user without a sticky session goes to the table’s owner', () => {
   assert.deepEqual(explainKey(table, 'alice'), {
     key: 'alice',
     slot: slotOf('alice'),
@@ -21,7 +21,7 @@ test('a user without a pin is where the table says', () => {
   });
 });
 
-test('a pin elsewhere wins over the table', () => {
+test('a sticky session on another instance overrides the table', () => {
   const explanation = explainKey(table, 'alice', { pin: 'login-2' });
   assert.equal(explanation.owner, 'login-1');
   assert.equal(explanation.servedBy, 'login-2');
@@ -29,23 +29,23 @@ test('a pin elsewhere wins over the table', () => {
   assert.match(explanation.reason, /session at login-2 and stays there/);
 });
 
-test('a user at an instance that leaves is told how long that may last', () => {
+test('a user on a draining instance is told the remaining drain time', () => {
   const { reason } = explainKey(table, 'alice', { pin: 'login-2', leavesIn: 25_000 });
   assert.match(reason, /login-2, which is draining, and stays there until it is idle, for 25 s at most/);
 });
 
-test('an empty key is nobody, as for the router', () => {
+test('an empty key identifies no user, as in the router', () => {
   assert.throws(() => explainKey(table, ''), /identifies no user: the router responds with 400/);
 });
 
-test('a pin at the owner is told as one', () => {
+test('a sticky session on the owner is reported', () => {
   assert.match(
     explainKey(table, 'alice', { pin: 'login-1' }).reason,
     /belongs to login-1 .* has a session there/,
   );
 });
 
-test('a slot of nobody means 503', () => {
+test('a slot without an owner means 503', () => {
   const empty = steadyTable(table, 'login', alike([]));
   const explanation = explainKey(empty, 'alice');
   assert.equal(explanation.owner, undefined);
@@ -53,7 +53,7 @@ test('a slot of nobody means 503', () => {
   assert.match(explanation.reason, /has no owner at epoch 2: requests get 503/);
 });
 
-test('a question about a user is about the only service with sessions, or about the one that is named', () => {
+test('explain uses the named service, or the only stateful one', () => {
   const app = parseApp(
     'name: shop\nservices:\n  a: { run: x, stateful: { key: { header: u } } }\n  b: { run: x, stateful: { key: { header: u } } }\n  c: { run: x }\nroutes: { /: c }\n',
     'holdfast.yaml',

@@ -34,7 +34,7 @@ test('a table survives JSON', () => {
   );
 });
 
-test('a damaged table is refused with what is wrong', () => {
+test('a corrupt table is rejected with the reason', () => {
   const good = encodeTable(steadyTable(undefined, 'login', alike(['login-1', 'login-2'])));
   const damaged: readonly (readonly [unknown, RegExp])[] = [
     [undefined, /expected object/],
@@ -59,7 +59,7 @@ test('a damaged table is refused with what is wrong', () => {
   }
 });
 
-test('moved slots are counted by owner, not by the number an owner has in a table', () => {
+test('moved slots are counted by owner id, not by index', () => {
   const table = steadyTable(undefined, 'login', alike(['a', 'b']));
   const renumbered: OwnerTable = {
     ...table,

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import { eachCommonStretch } from './stretch.ts';
 
 const LENGTH = 1_500;
-/** Few values, which differ in either byte; so a stretch is often followed by one like the one before it. */
+/** There are few values, which differ in either byte, so a range often equals the one before the previous. */
 const column = fc
   .array(fc.tuple(fc.constantFrom(0, 1, 256, 257), fc.nat({ max: LENGTH }), fc.constantFrom(1, 64, 65, 700)))
   .map((strokes) => {
@@ -13,7 +13,7 @@ const column = fc
     return values;
   });
 
-test('stretches end where a look at each slot says so', () => {
+test('ranges end where a slot-by-slot scan says they do', () => {
   fc.assert(
     fc.property(column, column, (first, second) => {
       const starts = [...first.keys()].filter(

@@ -37,7 +37,7 @@ function scenes(
   return { tables, history };
 }
 
-test('the moves of a slot are those that the tables made, as far back as is known', () => {
+test('a slot’s moves match the tables, as far back as is known', () => {
   fc.assert(
     fc.property(
       fc.array(fc.nat(5), { minLength: 1, maxLength: 8 }),
@@ -62,7 +62,7 @@ test('the moves of a slot are those that the tables made, as far back as is know
   );
 });
 
-test('a change tells when it was, why, and how many slots went from whom to whom', () => {
+test('a change records its time, its reason, and the slots that moved between each pair', () => {
   const [latest, first] = scenes([1, 2]).history;
   assert.deepEqual(latest?.flows, [{ from: 'login-1', to: 'login-2', slots: 32_768 }]);
   assert.deepEqual(
@@ -72,7 +72,7 @@ test('a change tells when it was, why, and how many slots went from whom to whom
   assert.deepEqual(first?.flows, [{ from: null, to: 'login-1', slots: SLOTS }]);
 });
 
-test('a history is bounded, and the oldest changes lose what is long first', () => {
+test('a history is bounded, and the oldest changes lose their per-slot data first', () => {
   const counts = Array.from({ length: 60 }, (_, n) => 2 + (n % 4));
   const { history } = scenes(counts, maglevTable);
   assert.equal(history.length, 40);
@@ -81,7 +81,7 @@ test('a history is bounded, and the oldest changes lose what is long first', () 
   assert.equal(history.at(-1)?.former, undefined);
 });
 
-test('a change in which no owner moves is none, and one that never came into force is forgotten', () => {
+test('a change without moves is not recorded, and one that never became active is dropped', () => {
   const { tables, history } = scenes([1, 2]);
   const [first, second] = tables;
   assert.ok(first !== undefined && second !== undefined);
@@ -96,7 +96,7 @@ test('a change in which no owner moves is none, and one that never came into for
   );
 });
 
-/** Two instances that hand sessions over, by the number of their life. */
+/** Returns two instances with handoff, in the given run. */
 function pair(life: number): Member[] {
   return ['login-1', 'login-2'].map((id) => ({ id, incarnation: `${id}/${life}`, url: 'u', http: 'h' }));
 }
@@ -136,7 +136,7 @@ test("nothing is lost while one of a slot's two instances is there", () => {
   assert.equal(latestLoss(history), undefined);
 });
 
-/** The table after the slots from `first` to `last` have gone to login-3. */
+/** Returns the table after the slots from `first` to `last` have moved to login-3. */
 function handedOver(before: OwnerTable, first: number, last: number): OwnerTable {
   const slots = before.slots.slice().fill(2, first, last + 1);
   return { ...before, epoch: before.epoch + 1, owners: ['login-1', 'login-2', 'login-3'], slots };
@@ -165,7 +165,7 @@ test('the steps of one change are one record, as long as no slot moves again', (
   assert.equal(withChange(one, second, third, { at: 2_000, reason: 'another' }).length, 2);
 });
 
-test('a damaged history is as good as none', () => {
+test('a corrupt history counts as empty', () => {
   const { tables, history } = scenes([1, 2]);
   const [, table] = tables;
   assert.ok(table !== undefined);

@@ -26,7 +26,7 @@ const fresh = (id: string, readyFor: number | undefined): Candidate => ({
   runsFor: 1_000 + (readyFor ?? 0),
 });
 
-/** The table that follows when the candidates are as they are. */
+/** Returns the next table for these candidates. */
 function next(table: OwnerTable | undefined, candidates: readonly Candidate[], warmup = WARMUP): OwnerTable {
   return steadyTable(table, 'login', warmingMembers(table, candidates, warmup));
 }
@@ -81,7 +81,7 @@ test('the share of new instances only grows, by the fewest moves, and in the end
   );
 });
 
-test('whoever was not ready for a moment, or for whom it is not known how long, keeps what it has', () => {
+test('an instance that was briefly unready, or whose ready time is unknown, keeps its share', () => {
   const before = next(next(undefined, old(2)), [...old(2), fresh('login-3', WARMUP / 2)]);
   for (const readyFor of [undefined, 0, -5_000]) {
     assert.equal(next(before, [...old(2), fresh('login-3', readyFor)]), before);
@@ -97,7 +97,7 @@ test('when the warm ones go, those that are left are warm', () => {
   ]);
 });
 
-test('of instances that have come together, none is warmer than the others', () => {
+test('of instances that started together, none is warmer than the others', () => {
   const together = ['login-1', 'login-2'].map((id) => fresh(id, 2_000));
   const first = next(undefined, together.slice(0, 1));
   const second = next(first, together);
@@ -105,7 +105,7 @@ test('of instances that have come together, none is warmer than the others', () 
   assert.equal(next(second, [fresh('login-1', 30_000), fresh('login-2', 29_000)]), second);
 });
 
-test('after a moment in which the old ones did not answer, a new one is not warmer for that', () => {
+test('a new instance does not become warmer because the old ones were briefly unready', () => {
   const before = next(undefined, old(2));
   const back = old(2).map((candidate) => ({ ...candidate, readyFor: 0 }));
   assert.equal(held(next(before, [...back, fresh('login-3', 0)]), 'login-3'), Math.floor(SLOTS / 21));

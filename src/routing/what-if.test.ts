@@ -11,7 +11,7 @@ import { whatIf } from './what-if.ts';
 const ids = ['login-1', 'login-2'];
 const about = { slot: 7, pin: undefined, users: {} };
 
-test('what would happen is what the table of that kind does', () => {
+test('the prediction matches what the table’s algorithm does', () => {
   for (const kind of ['steady', 'maglev', 'ring', 'rendezvous'] as const) {
     const table = makeTable(kind, undefined, 'login', alike(ids));
     const then = makeTable(kind, table, 'login', alike([...ids, 'login-3']));
@@ -22,13 +22,13 @@ test('what would happen is what the table of that kind does', () => {
   }
 });
 
-test('several changes are asked about as one', () => {
+test('several changes are predicted together', () => {
   const table = makeTable('steady', undefined, 'login', alike(ids));
   const found = whatIf(table, { ...about, changes: ['-login-1', '+2'] });
   assert.deepEqual(found.members, ['login-2', 'login-3', 'login-4'], 'a new one is not the one that goes');
 });
 
-test('without any instance nobody is served, and sessions are lost', () => {
+test('without any instance no user is served, and sessions are lost', () => {
   const users = { 'login-1': 1, 'login-2': 2 };
   const changes = ['-login-1', '-login-2'];
   for (const table of [makeTable('steady', undefined, 'login', alike(ids)), copied(ids)]) {
@@ -43,7 +43,7 @@ test('without any instance nobody is served, and sessions are lost', () => {
   assert.equal(whatIf(one, { ...about, changes: ['-login-1', '+1'] }).owner, 'login-2');
 });
 
-test('who has a session stays; only those of an instance that goes are affected', () => {
+test('users with a session stay, and only those of a removed instance are affected', () => {
   const table = makeTable('steady', undefined, 'login', alike(ids));
   const users = { 'login-1': 30, 'login-2': 12 };
   assert.equal(whatIf(table, { ...about, users, changes: ['+1'] }).users, 0);
@@ -64,7 +64,7 @@ function copied(names: readonly string[]): CopiedTable {
   return followingTable(undefined, draft, { service: 'login' });
 }
 
-test('where sessions are handed over, the fewest slots move and the sessions with them', () => {
+test('with handoff the fewest slots move, and their sessions with them', () => {
   const table = copied(['login-1', 'login-2', 'login-3']);
   const users = { 'login-1': 100, 'login-2': 100, 'login-3': 100 };
   const more = whatIf(table, { ...about, users, changes: ['+1'] });
@@ -76,7 +76,7 @@ test('where sessions are handed over, the fewest slots move and the sessions wit
   assert.match(fewer.words[0] ?? '', /^the user('s session is handed off to| stays at) login-[13]$/);
 });
 
-test('what cannot happen is refused in words', () => {
+test('an impossible change is rejected with an explanation', () => {
   const table = makeTable('steady', undefined, 'login', alike(ids));
   const asked = (change: string) => (): unknown => whatIf(table, { ...about, changes: [change] });
   assert.throws(asked('-login-9'), /the owners are login-1, login-2/);

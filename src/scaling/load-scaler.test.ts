@@ -19,13 +19,13 @@ function service(instances: InstanceCount): Service {
 }
 
 interface Played {
-  /** The number of instances after each look. */
+  /** The number of instances after each sample. */
   readonly counts: number[];
-  /** How often it changed. */
+  /** The number of times that it changed. */
   readonly changes: number;
 }
 
-/** Lets instances share the load of each look; new ones are ready one look later. */
+/** Spreads the load of each sample over the instances. A new instance is ready one sample later. */
 function play(
   limits: InstanceCount,
   loads: readonly number[],
@@ -56,12 +56,12 @@ function play(
 
 const steady = (load: number, looks: number): number[] => Array.from({ length: looks }, () => load);
 
-test('more users than the instances are to have bring more at once', () => {
+test('more sessions than the target scale up immediately', () => {
   const { counts } = play({ min: 2, max: 10, sessions: 100 }, steady(390, 4), 'sessions');
   assert.deepEqual(counts, [4, 4, 4, 4]);
 });
 
-test('sessions that a new instance has taken over count from its first look', () => {
+test('the sessions that a new instance has received count from its first sample', () => {
   const scaled = {
     service: service({ min: 1, max: 9, sessions: 100 }),
     count: 2,
@@ -73,13 +73,13 @@ test('sessions that a new instance has taken over count from its first look', ()
   assert.equal(scaleByLoad({ sample: before, needs: {} }, now, [scaled]).changes['login']?.count, 4);
 });
 
-test('one look at most doubles the number', () => {
+test('one sample at most doubles the count', () => {
   const { counts } = play({ min: 2, max: 50, requests: 10 }, steady(300, 12), 'requests');
   assert.equal(counts[1], 4);
   assert.equal(counts.at(-1), 30);
 });
 
-test('on one machine the use of processors brings no more instances than it has of them', () => {
+test('on a machine, CPU load never scales beyond the number of CPUs', () => {
   const one = service({ min: 1, max: 9, cpu: 50 });
   const count = (processors: number): number | undefined => {
     const look = (at: number, cpu: number): LoadSample => ({
@@ -99,7 +99,7 @@ test('on one machine the use of processors brings no more instances than it has 
   assert.deepEqual([count(2), count(4), count(16)], [undefined, 4, 6]);
 });
 
-test('there are fewer only after the load has been lower all the time for a while', () => {
+test('it scales down only after the load has stayed lower for the whole stabilization window', () => {
   const looks = CALM / LOOK;
   const loads = [...steady(900, 10), ...steady(250, looks - 2), 900, ...steady(250, looks + 3)];
   const { counts, changes } = play({ min: 2, max: 10, sessions: 100 }, loads, 'sessions');
@@ -108,7 +108,7 @@ test('there are fewer only after the load has been lower all the time for a whil
   assert.ok(changes <= 4, `${changes} changes`);
 });
 
-test('while a release goes on nobody is taken away, and a number asked for by hand holds for a while', () => {
+test('it does not scale down during a release, and a manual count holds for a while', () => {
   const one = service({ min: 1, max: 9, sessions: 100 });
   const ids = ['a', 'b', 'c'];
   let memory: ScalerMemory = { needs: {} };
@@ -127,7 +127,7 @@ test('while a release goes on nobody is taken away, and a number asked for by ha
   assert.equal(at(over + 2 * CALM + LOOK, false, 5), 1);
 });
 
-test('a number that is lowered by hand or by the file stays so while the load allows it', () => {
+test('a count that is lowered manually or by the file stays while the load allows it', () => {
   const ids = ['a', 'b'];
   const instances = new Map(ids.map((id) => [id, { sessions: 10 }]));
   for (const max of [9, 2]) {
@@ -137,7 +137,7 @@ test('a number that is lowered by hand or by the file stays so while the load al
   }
 });
 
-test('over a day of load there are neither too few for long, nor ups and downs, nor more or fewer than the file allows', () => {
+test('over a day of load it is never too small for long, does not flap, and stays within the file’s bounds', () => {
   const looks = 86_400_000 / LOOK;
   fc.assert(
     fc.property(
@@ -152,7 +152,7 @@ test('over a day of load there are neither too few for long, nor ups and downs, 
         });
         const { counts, changes } = play({ min: 2, max: 12, cpu: 40 }, loads, 'cpu');
         assert.ok(counts.every((count) => count >= 2 && count <= 12));
-        // Each number is come to once on the way up and once on the way down; noise adds a little.
+        // Each count is reached once on the way up and once on the way down, and noise adds a few changes.
         assert.ok(changes <= 40, `${changes} changes`);
         const tooFew = counts.filter((count, look) => {
           const needed = Math.min(12, (loads[look] ?? 0) / 400);

@@ -48,11 +48,11 @@ function short(step: InstanceStep): string {
     : `${step.kind.replace('-instance', '')} ${step.id}`;
 }
 
-test('an application that is as wanted needs nothing', () => {
+test('an up-to-date application needs no steps', () => {
   assert.deepEqual(steps([instance(1, 'ready'), instance(2, 'ready')]), []);
 });
 
-test('of too many instances those with the fewest users go', () => {
+test('with too many instances, those with the fewest users are removed', () => {
   const users = [3, 0, 12, 5].map((count, index) => instance(index + 1, 'ready', { users: count }));
   assert.deepEqual(steps(users).toSorted(), ['retire login-1', 'retire login-2']);
   assert.deepEqual(steps([1, 2, 3].map((ordinal) => instance(ordinal, 'ready'))), ['retire login-3']);
@@ -62,7 +62,7 @@ test('all missing instances are started at once when none is there', () => {
   assert.deepEqual(steps([], { count: 3 }), ['start login-1', 'start login-2', 'start login-3']);
 });
 
-test('while others serve, only so many start at a time', () => {
+test('while others are serving, concurrent starts are limited', () => {
   const few = { count: 5, startsAtOnce: 2 };
   assert.deepEqual(steps([], few).length, 5);
   assert.deepEqual(steps([instance(1, 'ready')], few), ['start login-2', 'start login-3']);
@@ -75,16 +75,16 @@ test('while others serve, only so many start at a time', () => {
   );
 });
 
-test('one that starts slowly keeps the others waiting for a while only', () => {
+test('a slow start delays the others only for a while', () => {
   const slow = instance(2, 'starting', { startedAt: NOW - 2_000 });
   assert.deepEqual(steps([instance(1, 'ready'), slow], { count: 3, startsAtOnce: 1 }), ['start login-3']);
 });
 
-test('a free number is used again', () => {
+test('a free ordinal is reused', () => {
   assert.deepEqual(steps([instance(2, 'ready')]), ['start login-1']);
 });
 
-test('scaling down retires the highest numbers and gives them the whole drain time', () => {
+test('scaling down drains the highest ordinals and gives them the whole drain time', () => {
   const plan = planRollout(
     wanted,
     [1, 2, 3, 4].map((n) => instance(n, 'ready')),
@@ -114,7 +114,7 @@ test('a new version that never gets ready leaves the old one alone', () => {
   assert.deepEqual(steps([...old, broken]), []);
 });
 
-test('a leaving instance keeps its users until they are gone or the drain time is over', () => {
+test('a draining instance keeps its users until they are gone or the drain time is over', () => {
   const others = [instance(1, 'ready'), instance(2, 'ready')];
   const leaving = instance(3, 'leaving', { leaveBy: NOW + 1 });
   assert.deepEqual(steps([...others, leaving]), []);
@@ -122,14 +122,14 @@ test('a leaving instance keeps its users until they are gone or the drain time i
   assert.deepEqual(steps([...others, instance(3, 'leaving', { leaveBy: NOW })]), ['stop login-3']);
 });
 
-test('a leaving instance comes back when it is wanted again', () => {
+test('a draining instance rejoins when it is needed again', () => {
   const leaving = instance(3, 'leaving', { leaveBy: NOW + 9_000 });
   assert.deepEqual(steps([instance(1, 'ready'), instance(2, 'ready'), leaving], { count: 3 }), [
     'rejoin login-3',
   ]);
 });
 
-test('a dead instance is started again at once, and later after each further failure', () => {
+test('a dead instance is restarted immediately, and with backoff after further failures', () => {
   const other = instance(1, 'ready');
   assert.deepEqual(steps([other, instance(2, 'dead', { failures: 0 })]), ['start login-2']);
   assert.deepEqual(steps([other, instance(2, 'dead', { failures: 2, since: NOW - 999 })]), []);
@@ -138,16 +138,16 @@ test('a dead instance is started again at once, and later after each further fai
   ]);
 });
 
-test('an instance that does not get ready in time is ended, and that counts as a failure', () => {
+test('an instance that does not become ready in time is stopped, which counts as a failure', () => {
   const slow = instance(2, 'starting', { startedAt: NOW - 30_001 });
   const [step] = planRollout(wanted, [instance(1, 'ready'), slow], busy, NOW);
   assert.ok(step?.kind === 'stop-instance' && step.failure && step.id === 'login-2');
 });
 
-test('while an instance that did not get ready ends, no other takes its place: it is started again itself', () => {
+test('an instance that never became ready is restarted itself, not replaced while it stops', () => {
   const ending = instance(2, 'stopping', { failed: true });
   assert.deepEqual(steps([instance(1, 'ready'), ending]), []);
-  // One that had users and hangs is replaced at once.
+  // An instance that had users and hangs is replaced immediately.
   assert.deepEqual(steps([instance(1, 'ready'), { ...ending, hung: true }]), ['start login-3']);
 });
 
@@ -157,12 +157,12 @@ test('an instance that ignores SIGTERM is killed when its time is over', () => {
   assert.deepEqual(steps([...others, instance(3, 'stopping', { since: NOW - 10_001 })]), ['kill login-3']);
 });
 
-test('an instance that is to end but was not told, because the controller died, is told', () => {
+test('a stopping instance is signalled if the controller died before doing so', () => {
   const untold = instance(3, 'stopping', { signalled: false, since: NOW - 60_000 });
   assert.deepEqual(steps([instance(1, 'ready'), instance(2, 'ready'), untold]), ['stop login-3']);
 });
 
-/** Carries a plan out as a machine would, and lets time do its work on what is left. */
+/** Executes a plan as a machine would, and advances time. */
 function play(instances: RolloutInstance[], plan: readonly InstanceStep[], now: number): RolloutInstance[] {
   const later = new Map(
     instances.map((i) => [i.id, i.state === 'starting' ? { ...i, state: 'ready' as const } : i]),
@@ -195,7 +195,7 @@ const anyInstances = fc
     ),
   );
 
-test('from any situation it ends with as many ready instances as wanted, all of the wanted template', () => {
+test('from any state it converges on the desired number of ready instances of the desired revision', () => {
   fc.assert(
     fc.property(anyInstances, fc.integer({ min: 1, max: 5 }), (start, count) => {
       let seen: RolloutInstance[] = start;
@@ -209,7 +209,7 @@ test('from any situation it ends with as many ready instances as wanted, all of 
   );
 });
 
-/** Whether a round takes a ready instance away although too few others are ready. */
+/** Returns whether a plan removes a ready instance although too few others are ready. */
 function endangers(before: RolloutInstance[], plan: readonly InstanceStep[], count: number): boolean {
   const gone = new Set(
     plan.flatMap((s) => (s.kind === 'retire-instance' || s.kind === 'stop-instance' ? [s.id] : [])),
@@ -219,7 +219,7 @@ function endangers(before: RolloutInstance[], plan: readonly InstanceStep[], cou
   return left.length < Math.min(count, ready.length);
 }
 
-test('no round takes a ready instance away that is needed', () => {
+test('no plan removes a ready instance that is needed', () => {
   fc.assert(
     fc.property(anyInstances, fc.integer({ min: 1, max: 5 }), (start, count) => {
       assert.ok(!endangers(start, planRollout({ ...wanted, count }, start, busy, NOW), count));

@@ -1,7 +1,8 @@
 /**
- * Hand-overs that are cut off, by real processes that die or stand still while slots move: source, target, controller
- * and router in turn, each by SIGKILL and by SIGSTOP, at a moment that the seed says. `HOLDFAST_CUTS` says how many,
- * `HOLDFAST_SEED` which ones. After each, every slot has one owner; at the end no acknowledged write is lost.
+ * Handoffs that are interrupted by real processes dying or freezing while slots move. The source, the target, the
+ * controller and the router each get SIGKILL and SIGSTOP in turn, at a moment that depends on the seed. `HOLDFAST_CUTS`
+ * sets the number of interruptions and `HOLDFAST_SEED` selects them. After each one every slot has one owner, and at
+ * the end no acknowledged write is lost.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,28 +17,28 @@ const CUTS = Number(process.env['HOLDFAST_CUTS'] ?? 2);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
 const VICTIMS = ['source', 'target', 'controller', 'router'] as const;
 const SIGNALS = ['SIGKILL', 'SIGSTOP'] as const;
-/** The changes of two to three instances take about so long when nothing else runs; ms. */
+/** Scaling from two to three instances takes about this many ms on an idle machine. */
 const CHANGE_MS = 400;
-/** Longer than the 3 s after which somebody who stands still is replaced; ms. */
+/** In ms. This is longer than the 3 s after which an unresponsive instance is replaced. */
 const STANDS_STILL_MS = 4_500;
 
 interface Cut {
   readonly victim: (typeof VICTIMS)[number];
   readonly signal: (typeof SIGNALS)[number];
-  /** From the moment on at which slots begin to move; ms. */
+  /** The delay after slots start to move, in ms. */
   readonly after: number;
 }
 
-/** The nth of a run: all victims and signals come in turn, beginning with the one that the seed says. */
+/** Returns the nth interruption of a run. All victims and signals take turns, starting from the seed. */
 function cutOf(n: number): Cut {
   const kind = n * 5 + SEED;
   const victim = VICTIMS[kind % VICTIMS.length] ?? 'source';
   const signal = SIGNALS[Math.floor(kind / VICTIMS.length) % SIGNALS.length] ?? 'SIGKILL';
-  // Multiples of an irrational number, without their whole part, are spread evenly.
+  // The fractional parts of multiples of an irrational number are spread evenly.
   return { victim, signal, after: CHANGE_MS * ((kind * Math.SQRT2) % 1) };
 }
 
-test(`hand-overs that are cut off lose nothing: ${CUTS} cuts from seed ${SEED} on`, async (t) => {
+test(`interrupted handoffs lose nothing: ${CUTS} cuts from seed ${SEED} on`, async (t) => {
   await using scene = await underLoad({ users: 150, think: 500 });
   const { app, load } = scene;
   for (let n = 0; n < CUTS; n += 1) {
@@ -77,7 +78,7 @@ function instancesOf({ services }: Status): Instances {
   return services[0]?.instances ?? [];
 }
 
-/** @param old the instances that give slots away */
+/** @param old the instances that hand slots off */
 async function strike(app: AppFolder, { victim, signal }: Cut, old: ReadonlySet<string>): Promise<void> {
   if (victim === 'controller') return strikeController(app, signal);
   const id = victim === 'router' ? 'router' : instanceOf(app, victim, old);
@@ -100,7 +101,7 @@ async function strikeController(app: AppFolder, signal: Cut['signal']): Promise<
   await wakeLater(pid);
 }
 
-/** Lets a process go on that stands still, after so long that others have done without it. */
+/** Resumes a stopped process after the others have carried on without it. */
 async function wakeLater(pid: number): Promise<void> {
   try {
     await delay(STANDS_STILL_MS);

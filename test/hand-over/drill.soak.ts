@@ -1,8 +1,8 @@
 /**
- * The drills of the hand-over with many live sessions: more instances, fewer, all of them new, one killed, and another
- * when there are copies again. `HOLDFAST_SESSIONS` says how many sessions. What is asserted: none is lost, no
- * acknowledged write is lost, nothing is run twice, and nothing fails but what is at an instance when it is killed, which
- * is counted: users who come later are let wait, not refused. Times are told, not judged.
+ * Handoff with many live sessions: scale up, scale down, restart all instances, kill one, and kill another once the
+ * session replicas are restored. `HOLDFAST_SESSIONS` sets the number of sessions. The test asserts that no session or
+ * acknowledged write is lost, that nothing runs twice, and that only requests in flight on a killed instance fail.
+ * Later requests must be held, not rejected. Latencies are reported but not asserted.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -12,12 +12,12 @@ import { wasTurnedAway } from './note-load.ts';
 import { assertNothingLost, everybodyServed, isWhole, pidOf, underLoad, type Scene } from './notes-app.ts';
 
 const SESSIONS = Number(process.env['HOLDFAST_SESSIONS'] ?? 500);
-/** Requests in a second, of all users together. */
+/** Requests per second, over all users. */
 const RATE = 400;
-/** So long is measured before each change; ms. */
+/** The baseline period before each change, in ms. */
 const BEFORE_MS = 2_000;
 
-/** Makes a change, waits until all is whole and everybody was served again, and tells how that went. */
+/** Makes a change, waits until everything is healthy and every user has been served again, and reports the result. */
 async function during(t: TestContext, { app, load }: Scene, change: () => Promise<string>): Promise<void> {
   const before = load.p99(Date.now() - BEFORE_MS, Date.now());
   const failed = load.failures.length;
@@ -60,7 +60,8 @@ test(`${SESSIONS} sessions under load: scaled, restarted and killed, nothing is 
       await eventually('somebody takes its place', () => ![undefined, pid].includes(app.pids()[id]));
       return `kill -9 of ${nth} instance`;
     });
-  // A request that was at the instance, or that has found no second owner in all its time, may fail; nobody is turned away.
+  // A request may fail if it was on the instance or timed out waiting for a backup owner, but none may be rejected
+  // without waiting.
   const turnedAway = load.failures.filter((failure) => kills.some((at) => wasTurnedAway(failure, at)));
   assert.deepEqual(turnedAway, []);
   await assertNothingLost(scene);

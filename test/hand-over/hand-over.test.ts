@@ -1,7 +1,7 @@
 /**
- * A service that hands sessions over, on a machine, under load while its instances come, go and die; each test goes on from
- * the one before. What every one asserts: no acknowledged write is lost, no request is run twice, and nothing fails but
- * what was in flight at an instance that was killed, or has waited in vain for a controller.
+ * A service with handoff on a machine, under load while its instances are added, removed and killed. Each test
+ * continues from the previous one. All assert that no acknowledged write is lost, that no request runs twice, and that
+ * a request only fails if it was in flight on a killed instance or timed out waiting for a controller.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -23,7 +23,7 @@ import {
 const LOAD = inSoak({ users: 300, think: 300 }, { users: 40, think: 500 });
 const ASKED = ['ann', 'bob', 'cleo', 'dan'];
 
-describe('a service that hands sessions over', () => {
+describe('a service with handoff', () => {
   let scene: Scene;
   let failed = 0;
   before(async () => {
@@ -33,24 +33,24 @@ describe('a service that hands sessions over', () => {
 
   const explain = async (user: string, ...args: string[]): Promise<Explanation> =>
     JSON.parse((await scene.app.must('explain', user, ...args, '--json')).stdout) as Explanation;
-  /** Since this was called last; everybody has been served again. */
+  /** Returns the failures since the last call, after every user has been served again. */
   const failures = async (): Promise<readonly Failure[]> => {
     await everybodyServed(scene.load, Date.now());
     const since = scene.load.failures.slice(failed);
     failed += since.length;
     return since;
   };
-  /** An instance that runs, by its id. */
+  /** Returns the id of a running instance. */
   const someId = (): string =>
     Object.keys(scene.app.pids()).find((id) => id.startsWith('notes-')) ?? assert.fail('none runs');
-  /** What a killed instance may have cost. */
+  /** Asserts that the failures are only those that a killed instance may cause. */
   const assertInFlight = (found: readonly Failure[]): void =>
     assert.ok(
       found.every(({ status }) => [0, 502, 503].includes(status)),
       JSON.stringify(found),
     );
 
-  it('another instance comes: nobody notices, and explain has foretold who moves', async () => {
+  it('adding an instance goes unnoticed, and explain has predicted who moves', async () => {
     const { app } = scene;
     const foretold = await Promise.all(ASKED.map((user) => explain(user, '--if', '+1')));
     assert.match(String(foretold[0]?.whatIf?.words.join('\n')), /\n2184[56] of 65537 slots move /);
@@ -60,7 +60,7 @@ describe('a service that hands sessions over', () => {
     assert.deepEqual(await failures(), []);
   });
 
-  it('an instance is killed: what was acknowledged is there, and nobody is turned away', async () => {
+  it('killing an instance loses no acknowledged write and rejects no user', async () => {
     const { app } = scene;
     const at = Date.now();
     process.kill(pidOf(app, someId()), 'SIGKILL');
@@ -73,7 +73,7 @@ describe('a service that hands sessions over', () => {
     );
   });
 
-  soak('fewer instances, and all of them new: nobody notices', async () => {
+  soak('scaling down and restarting all instances goes unnoticed', async () => {
     const { app } = scene;
     await app.must('scale', 'notes=2');
     await app.must('restart', 'notes');
@@ -82,7 +82,7 @@ describe('a service that hands sessions over', () => {
     assert.deepEqual(await failures(), []);
   });
 
-  it('a controller that is killed while slots move leaves nothing behind that stays', async () => {
+  it('killing the controller while slots move does no lasting harm', async () => {
     const { app } = scene;
     const before = (await app.status()).services[0]?.epoch ?? 0;
     const scaling = app.start(['scale', 'notes=2']);
@@ -96,14 +96,14 @@ describe('a service that hands sessions over', () => {
     await app.must('up', '--detach');
     await statusWhen(app, 'two have their share', isEvenOver(2));
     const whole = Date.now();
-    // Slots that were just moving stand still until there is a controller, which takes longer on a busy machine.
+    // Slots that were moving stay frozen until a controller is back, which takes longer on a busy machine.
     assert.deepEqual(
       (await failures()).filter((failure) => !hasWaitedInVain(failure, whole)),
       [],
     );
   });
 
-  soak('an instance that stands still is replaced, and does no harm when it goes on', async () => {
+  soak('a frozen instance is replaced, and does no harm when it resumes', async () => {
     const { app } = scene;
     const pid = pidOf(app, someId());
     process.kill(pid, 'SIGSTOP');
@@ -119,7 +119,7 @@ describe('a service that hands sessions over', () => {
     assertInFlight(await failures());
   });
 
-  it('an instance that is told to end by somebody else hands everything over first', async () => {
+  it('an instance that gets SIGTERM from outside hands everything off first', async () => {
     const { app } = scene;
     const id = someId();
     const pid = pidOf(app, id);
@@ -129,7 +129,7 @@ describe('a service that hands sessions over', () => {
     assert.deepEqual(await failures(), []);
   });
 
-  soak('an instance that stands still for good is started anew, and nobody waits for it', async () => {
+  soak('an instance that hangs for good is restarted, and no user waits for it', async () => {
     const { app, load } = scene;
     const id = someId();
     const pid = pidOf(app, id);
@@ -144,9 +144,9 @@ describe('a service that hands sessions over', () => {
     assertInFlight(await failures());
   });
 
-  it('has lost nothing, and run nothing twice', () => assertNothingLost(scene));
+  it('nothing has been lost or run twice', () => assertNothingLost(scene));
 
-  it('tells of sessions that are lost with all that had them, in the status and to whoever asks', async () => {
+  it('sessions that are lost with both their instances are reported in the status and by explain', async () => {
     const { app } = scene;
     for (const [id, pid] of Object.entries(app.pids()))
       if (id.startsWith('notes-')) process.kill(pid, 'SIGKILL');
@@ -168,7 +168,7 @@ describe('a service that hands sessions over', () => {
   });
 });
 
-it('without hand-over a killed instance takes its sessions with it, and the load finds that', async () => {
+it('without handoff a killed instance loses its sessions, and the load detects that', async () => {
   await using scene = await underLoad({ ...LOAD, handoff: false });
   process.kill(pidOf(scene.app, 'notes-1'), 'SIGKILL');
   await eventually('sessions are lost', () => scene.load.lost.length > 0);

@@ -1,4 +1,4 @@
-/** An instance that lies about the epoch that it knows, under load: its part goes to others, and nothing is lost. */
+/** An instance that lies about its epoch, under load. Its slots must go to others, and nothing may be lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { statusWhen } from '../machine-services/support.ts';
@@ -6,14 +6,14 @@ import { assertNothingLost, everybodyServed, isWhole, pidOf, underLoad } from '.
 
 const USERS = 100;
 const THINK_MS = 300;
-/** Of honest changes; what the liar says is a thousand more each time. */
+/** A bound for the epochs of real changes. The liar adds a thousand each time. */
 const MOST_EPOCHS = 500;
 
-/** The second one takes long: that nobody takes any table is seen after 20 s. */
+/** The second case is slow, because an instance that accepts no table is only detected after 20 s. */
 const LIES = ['newer', 'older'].slice(0, Number(process.env['HOLDFAST_LIES'] ?? 1));
 
 for (const lie of LIES) {
-  test(`an instance that says an epoch ${lie} than it knows is replaced, and takes part again when it says the truth`, async (t) => {
+  test(`an instance that reports an epoch ${lie} than its own is replaced, and rejoins when it reports the truth`, async (t) => {
     await using scene = await underLoad({
       users: USERS,
       think: THINK_MS,

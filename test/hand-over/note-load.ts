@@ -1,13 +1,13 @@
 /**
- * Users of the notes service behind a router: each adds number after number to a list of its own, and checks with every
- * answer that nothing is missing that was acknowledged before.
+ * Virtual users of the notes service. Each appends numbers to its own list, and checks in every response that no
+ * acknowledged number is missing.
  */
 import { Agent } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { WAIT_MS } from '../../src/session/timing.ts';
 import { askAs } from '../routing/load.ts';
 
-/** Who was refused comes again after so long; ms. */
+/** A rejected user retries after this many ms. */
 const RETRY_MS = 200;
 
 export interface NoteUser {
@@ -17,7 +17,7 @@ export interface NoteUser {
 
 export interface Failure {
   readonly user: string;
-  /** When the request was sent, and when it had failed; ms since the epoch. */
+  /** When the request was sent and when it failed, in ms since the epoch. */
   readonly began: number;
   readonly at: number;
   /** 0 when the connection broke. */
@@ -25,23 +25,23 @@ export interface Failure {
   readonly text: string;
 }
 
-/** Timers and clocks are so far apart at most; ms. */
+/** The tolerance between timers and clocks, in ms. */
 const CLOCKS_MS = 100;
 
 /**
- * Whether a request met slots that nobody could move on, as there was no controller until then (ms since the epoch), and
- * was refused after as long as anybody is let wait.
+ * Returns whether a request was rejected after the longest wait, because its slot was frozen and there was no
+ * controller until `until` (ms since the epoch).
  */
 export function hasWaitedInVain({ status, began, at }: Failure, until: number): boolean {
   return status === 503 && began < until && at - began > WAIT_MS - CLOCKS_MS;
 }
 
-/** Whether a request that began after `since` (ms since the epoch) was refused without having been let wait. */
+/** Returns whether a request that started after `since` (ms since the epoch) was rejected without waiting. */
 export function wasTurnedAway({ status, began, at }: Failure, since: number): boolean {
   return status === 503 && began > since && at - began < WAIT_MS - CLOCKS_MS;
 }
 
-/** An answer that was given, and when it came; ms since the epoch. */
+/** A response and its time, in ms since the epoch. */
 export interface Answered {
   readonly user: string;
   readonly began: number;
@@ -49,11 +49,11 @@ export interface Answered {
 }
 
 export interface NoteLoadOptions {
-  /** By default this machine. */
+  /** The default is this machine. */
   readonly host?: string;
   readonly port: number;
   readonly users: number;
-  /** Pause of a user between two requests; ms. */
+  /** The think time between two requests of a user, in ms. */
   readonly think: number;
 }
 
@@ -61,12 +61,12 @@ export class NoteLoad {
   readonly users: readonly NoteUser[];
   readonly failures: Failure[] = [];
   readonly answered: Answered[] = [];
-  /** Acknowledged numbers that an answer to the same user later lacked. */
+  /** Acknowledged numbers that were missing from a later response to the same user. */
   readonly lost: string[] = [];
   #options: NoteLoadOptions;
   readonly #agent = new Agent({ keepAlive: true });
   readonly #ended: Promise<unknown>;
-  /** By user: when the last request began that was answered. */
+  /** The start time of each user's last successful request. */
   readonly #servedAt = new Map<string, number>();
   #isOver = false;
 
@@ -86,12 +86,12 @@ export class NoteLoad {
     this.#agent.destroy();
   }
 
-  /** Everybody asks there from the next request on. */
+  /** Sends all later requests to this address. */
   goTo(host: string, port: number): void {
     this.#options = { ...this.#options, host, port };
   }
 
-  /** Asks every user's list once more. */
+  /** Fetches every user's list once more. */
   async checkAll(): Promise<void> {
     for (const user of this.users) {
       const began = Date.now();
@@ -101,12 +101,12 @@ export class NoteLoad {
     }
   }
 
-  /** Whether everybody has had an answer to a request that began after this. */
+  /** Returns whether every user has had a response to a request that started after `since`. */
   isEverybodyServedSince(since: number): boolean {
     return this.users.every(({ name }) => (this.#servedAt.get(name) ?? 0) > since);
   }
 
-  /** The longest time in ms from `since` until a user, whoever asked then, was answered. */
+  /** Returns the longest time in ms from `since` until a user who was active then got a response. */
   slowestSince(since: number): number {
     const waited = new Map<string, number>();
     for (const { user, ended } of this.answered)
@@ -114,13 +114,13 @@ export class NoteLoad {
     return Math.max(...waited.values());
   }
 
-  /** The time in ms within which 99 of 100 were answered of the requests that began in this time. */
+  /** Returns the p99 latency in ms of the requests that started in this period. */
   p99(from: number, to: number): number {
     const sorted = this.latencies(from, to);
     return sorted[Math.floor(sorted.length * 0.99)] ?? NaN;
   }
 
-  /** Milliseconds that requests took that began in this time, sorted. */
+  /** Returns the sorted latencies in ms of the requests that started in this period. */
   latencies(from: number, to: number): number[] {
     return this.answered
       .filter(({ began }) => began >= from && began < to)

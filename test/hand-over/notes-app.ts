@@ -1,4 +1,4 @@
-/** The notes service on a machine, under load; and what must hold of it after everything. */
+/** Runs the notes service on a machine under load, and checks its invariants afterwards. */
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,21 +10,21 @@ import { Looks } from '../support/looks.ts';
 import { fixture } from '../support/programs.ts';
 import { NoteLoad } from './note-load.ts';
 
-/** Longer than any pause of a user and the longest time for which nobody can be served. */
+/** This is longer than any think time plus the longest outage. */
 const SERVED_WITHIN_MS = 60_000;
 
 export interface SceneOptions {
   readonly users: number;
-  /** Pause of a user between two requests; ms. */
+  /** The think time between two requests of a user, in ms. */
   readonly think: number;
   readonly handoff?: boolean;
-  /** A file of the fixtures of `test/session`; by default the one without a fault. */
+  /** A fixture file from `test/session`. The default is the one without faults. */
   readonly service?: string;
-  /** Of the service. */
+  /** The service's environment. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** A running application and its users; ends by disposing. */
+/** A running application and its users. Disposing of it stops both. */
 export interface Scene extends AsyncDisposable {
   readonly app: AppFolder;
   readonly load: NoteLoad;
@@ -43,7 +43,7 @@ services:
 `;
 }
 
-/** Two instances, and users each of whom has a session. */
+/** Starts two instances, and users who each have a session. */
 export async function underLoad(options: SceneOptions): Promise<Scene> {
   const { users, think } = options;
   await using started = new AsyncDisposableStack();
@@ -57,7 +57,7 @@ export async function underLoad(options: SceneOptions): Promise<Scene> {
   return { app, load, [Symbol.asyncDispose]: () => all.disposeAsync() };
 }
 
-/** Waits until everybody has had an answer to a request that began after this; ms since the epoch. */
+/** Waits until every user has had a response to a request that started after `since` (ms since the epoch). */
 export async function everybodyServed(load: NoteLoad, since: number): Promise<void> {
   const giveUp = AbortSignal.timeout(SERVED_WITHIN_MS);
   const looks = new Looks();
@@ -67,7 +67,7 @@ export async function everybodyServed(load: NoteLoad, since: number): Promise<vo
   }
 }
 
-/** So many instances have their equal share, and everybody has a copy. */
+/** Checks that this many instances have equal shares, and that every session has a replica. */
 export const isEvenOver =
   (count: number) =>
   (status: Status): boolean => {
@@ -75,13 +75,13 @@ export const isEvenOver =
     return isWhole(status) && instances.filter(({ share = 0 }) => share > 0.9 / count).length === count;
   };
 
-/** Nothing is under way, and every session is at two instances. */
+/** Returns whether nothing is in progress and every session is on two instances. */
 export function isWhole({ state, services: [notes] }: Status): boolean {
   const { alone = 0, incomplete = 0 } = notes?.copies ?? {};
   return state === 'ready' && alone === 0 && incomplete === 0;
 }
 
-/** No acknowledged write is lost and no request was run twice; the failed requests are for the test to judge. */
+/** Asserts that no acknowledged write is lost and no request ran twice. The caller checks the failed requests. */
 export async function assertNothingLost({ app, load }: Scene): Promise<void> {
   await load.end();
   await load.checkAll();
@@ -95,7 +95,10 @@ export async function assertNothingLost({ app, load }: Scene): Promise<void> {
   assert.ok(load.acknowledged > 2 * length, `${load.acknowledged} were acknowledged`);
 }
 
-/** The process of an instance, the router or the database. @throws when there is none */
+/**
+ * Returns the pid of an instance, the router or the database.
+ * @throws when there is none
+ */
 export function pidOf(app: AppFolder, id: string): number {
   const pid = app.pids()[id];
   if (pid === undefined) throw new Error(`${id} does not run`);

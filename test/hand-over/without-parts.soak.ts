@@ -1,6 +1,6 @@
 /**
- * A service that hands sessions over, on a machine, while a part of Holdfast is not there: without a controller users go
- * on, and without a router they come back to where their sessions are.
+ * A service with handoff on a machine while a Holdfast component is down. Without a controller users keep being served,
+ * and after a router restart they reach their sessions again.
  */
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import { fixture } from '../support/programs.ts';
 import { NoteLoad } from './note-load.ts';
 
 const USERS = 100;
-/** For how long there is no controller: longer than anything of the protocol lasts. */
+/** How long the controller is down. This is longer than any timeout of the protocol. */
 const AWAY_MS = 1_000 * Number(process.env['HOLDFAST_AWAY_SECONDS'] ?? 8);
 const NOTES = `name: notes
 services:
@@ -53,7 +53,7 @@ function isWhole({ state, services: [notes] }: Status): boolean {
   return state === 'ready' && alone === 0 && incomplete === 0;
 }
 
-/** Every user gets an answer to a request that begins from now on. */
+/** Waits until every user gets a response to a new request. */
 async function answeredAgain({ answered }: NoteLoad): Promise<void> {
   const at = Date.now();
   await eventually('all users are answered', () => {
@@ -73,7 +73,7 @@ async function assertNothingLost({ app, load }: Scene): Promise<void> {
   assert.deepEqual(runTwice(lines), []);
 }
 
-test('without a controller users go on; who loses an instance then is refused until there is one, and has lost nothing', async () => {
+test('without a controller users are still served, and those who lose an instance are rejected until it is back but lose nothing', async () => {
   const scene = await underLoad();
   const { app, load } = scene;
   await app.killController();
@@ -83,7 +83,7 @@ test('without a controller users go on; who loses an instance then is refused un
   const pid = app.pids()['notes-1'];
   assert.ok(pid !== undefined);
   process.kill(pid, 'SIGKILL');
-  // Nobody may go on alone before a controller has said so: a change that has no copy is not acknowledged.
+  // An instance may not continue alone until a controller allows it, so a write without a replica is not acknowledged.
   await eventually('users are refused', () => load.failures.length > USERS / 4);
   await app.must('up', '--detach');
   await answeredAgain(load);
@@ -95,7 +95,7 @@ test('without a controller users go on; who loses an instance then is refused un
   await assertNothingLost(scene);
 });
 
-test('a router that is killed is started again, and sends everybody to where their session is', async () => {
+test('a killed router is restarted, and sends every user to their session', async () => {
   const scene = await underLoad();
   const { app, load } = scene;
   for (const { pid, id } of app.processes()) if (id === 'router') killNow(pid);

@@ -4,10 +4,10 @@ import { writeEvent } from '../../src/platform/kubernetes/events.ts';
 import type { AppObject } from '../../src/platform/kubernetes/observe/kinds.ts';
 import { fakeApi, json } from './fake-api.ts';
 
-/** What the API server takes, in bytes. */
+/** The API server's limit, in bytes. */
 const LONGEST_NOTE = 1_024;
 
-test('a long note is cut by its bytes, and never within a character', async (t) => {
+test('a long note is truncated by bytes, and never within a character', async (t) => {
   const api = await fakeApi(t, ({ body }, response) => json(response, JSON.parse(body), 201));
   const app = {
     apiVersion: 'holdfast.dev/v1alpha1',

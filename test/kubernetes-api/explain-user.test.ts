@@ -1,4 +1,7 @@
-/** What a cluster tells of a user: the published table with its history, and what the routers say, asked through the API. */
+/**
+ * `explain` on Kubernetes, which reads the published table and its history, and queries the routers through the API
+ * server.
+ */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { test, type TestContext } from 'node:test';
@@ -18,7 +21,7 @@ const APP = parseApp(
 const TABLE = steadyTable(undefined, 'login', alike(['login-a', 'login-b']));
 const OWNER = ownerOf(TABLE, 'ann') ?? '';
 const OTHER = OWNER === 'login-a' ? 'login-b' : 'login-a';
-/** Users with a session at each instance. */
+/** The number of users with a session on each instance. */
 const SESSIONS = 7;
 
 const routers = ['shop-router-1', 'shop-router-2'].map((name) => ({
@@ -27,7 +30,10 @@ const routers = ['shop-router-1', 'shop-router-2'].map((name) => ({
   status: { conditions: [{ type: 'Ready', status: 'True' }] },
 }));
 
-/** The first router does not answer, the second one knows that ann has a session away from her owner. */
+/**
+ * The first router does not respond. The second reports that ann has a sticky session on an instance other than the
+ * owner.
+ */
 function answer({ path }: Asked, response: ServerResponse): void {
   if (path.includes('router-1')) return refuse(response, 503, 'ServiceUnavailable');
   if (path.endsWith('/pins/login')) return json(response, { instance: OTHER });
@@ -47,20 +53,20 @@ async function asked(t: TestContext, changes: readonly string[], reply = answer)
   return explainUser(client, ref, APP, { key: 'ann', service: undefined, changes });
 }
 
-test('owner, session and the last move are told as on a machine', async (t) => {
+test('the owner, the session and the last move are reported as on a machine', async (t) => {
   const found = await asked(t, []);
   assert.deepEqual([found.owner, found.servedBy, found.pinned], [OWNER, OTHER, true]);
   assert.deepEqual(found.moves, [{ epoch: 1, at: 5, reason: '2 owners', from: null, to: OWNER }]);
   assert.equal(found.whatIf, undefined);
 });
 
-test('what would happen counts the users that routers know of', async (t) => {
+test('a prediction counts the users that the routers know of', async (t) => {
   const { whatIf } = await asked(t, [`-${OTHER}`]);
   assert.deepEqual([whatIf?.owner, whatIf?.users], [OWNER, SESSIONS]);
   assert.match(String(whatIf?.words[0]), new RegExp(`stays at ${OTHER} until`));
 });
 
-test('without the right to ask routers the rest is told all the same', async (t) => {
+test('without permission to query the routers, the rest is still reported', async (t) => {
   const found = await asked(t, ['+1'], (one, response) =>
     one.path.includes('/proxy/') ? refuse(response, 403, 'Forbidden') : answer(one, response),
   );

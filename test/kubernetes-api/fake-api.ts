@@ -1,4 +1,4 @@
-/** An API server that answers what a test says, and records what it was asked. */
+/** A fake API server that responds as a test specifies, and records its requests. */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -20,7 +20,7 @@ export interface FakeApi {
   readonly connection: KubeConnection;
   readonly client: KubeClient;
   readonly asked: readonly Asked[];
-  /** TCP connections that were opened. */
+  /** Returns the number of TCP connections that were opened. */
   connections(): number;
 }
 
@@ -73,7 +73,7 @@ export function json(
   response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(value));
 }
 
-/** A refusal in the API's own form. */
+/** Responds with an error in the API's Status format. */
 export function refuse(
   response: ServerResponse,
   code: number,
@@ -88,7 +88,7 @@ export function refuse(
   );
 }
 
-/** A ConfigMap in the namespace `shop`. */
+/** Returns a ConfigMap in the namespace `shop`. */
 export function configMap(name: string, resourceVersion: string): object {
   return { metadata: { namespace: 'shop', name, resourceVersion } };
 }

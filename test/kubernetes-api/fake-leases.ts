@@ -1,14 +1,14 @@
-/** Leases with versions, as an API server keeps them, for candidates who can be cut off one by one. */
+/** Versioned Leases as an API server keeps them, for candidates that can be partitioned individually. */
 import type { ServerResponse } from 'node:http';
 import type { Lease } from '../../src/kube/lease.ts';
 import { json, refuse, type Asked } from './fake-api.ts';
 
-/** What becomes of a request: answered; lost before it arrived; done, but its answer lost. */
+/** A request is either answered, lost before it arrives, or executed with its response lost. */
 export type Fate = 'answered' | 'lost' | 'answer-lost';
 
 export class FakeLeases {
   lease: Lease | undefined;
-  /** By the identity in the user agent. */
+  /** The candidate is identified by its user agent. */
   fate: (candidate: string, asked: Asked) => Fate = () => 'answered';
   writes = 0;
   #version = 0;

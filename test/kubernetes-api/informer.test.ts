@@ -19,7 +19,7 @@ function clusterWith(...names: string[]): WatchedConfigMaps {
   return cluster;
 }
 
-test('it has what there is when it has synced, and everyone has been told', async (t) => {
+test('after the sync it has all objects, and every listener has been notified', async (t) => {
   const { cluster, informer } = await watching(t, clusterWith('a', 'b'));
   assert.equal(informer.hasSynced, false);
   await informer.synced;
@@ -29,7 +29,7 @@ test('it has what there is when it has synced, and everyone has been told', asyn
   assert.equal(informer.all().length, 2);
 });
 
-test('it follows what happens', async (t) => {
+test('it follows changes', async (t) => {
   const { cluster, informer } = await watching(t, clusterWith('a'));
   await eventually('a watch', () => cluster.watches.size === 1);
   cluster.put('b');
@@ -42,7 +42,7 @@ test('it follows what happens', async (t) => {
 });
 
 for (const how of ['end', 'destroy'] as const) {
-  test(`after a watch came to its ${how} it goes on from the last version, without a list`, async (t) => {
+  test(`after a watch came to its ${how} it resumes from the last version, without a list`, async (t) => {
     const { cluster, api } = await watching(t, clusterWith('a'));
     await eventually('a watch', () => cluster.watches.size === 1);
     cluster.put('b');
@@ -57,7 +57,7 @@ for (const how of ['end', 'destroy'] as const) {
   });
 }
 
-test('a watch that a busy server puts off goes on where it was, however often, without a list', async (t) => {
+test('a throttled watch resumes where it was, however often, without a list', async (t) => {
   const { cluster, api } = await watching(t, clusterWith('a'));
   await eventually('a watch', () => cluster.watches.size === 1);
   let busy = 7;
@@ -74,7 +74,7 @@ test('a watch that a busy server puts off goes on where it was, however often, w
   assert.deepEqual([...new Set(watchVersions(api))], ['11']);
 });
 
-test('a bookmark moves the version from which the next watch goes on', async (t) => {
+test('a bookmark advances the version from which the next watch resumes', async (t) => {
   const { cluster, api, informer } = await watching(t, clusterWith('a'));
   await eventually('a watch', () => cluster.watches.size === 1);
   cluster.removeSilently('elsewhere');
@@ -85,7 +85,7 @@ test('a bookmark moves the version from which the next watch goes on', async (t)
   assert.equal(informer.all().length, 1);
 });
 
-test('when its version is no longer kept it lists again, and tells what it missed', async (t) => {
+test('when its version has expired it lists again, and notifies listeners of what it missed', async (t) => {
   const { cluster, api } = await watching(t, clusterWith('a', 'b'));
   await eventually('a watch', () => cluster.watches.size === 1);
   cluster.interfere = (asked, response) => {
@@ -121,7 +121,7 @@ test('a 410 in the middle of a watch, and one instead of it, lead to a list', as
   assert.deepEqual(cluster.told, ['a', 'b']);
 });
 
-test('an event that comes in pieces is one event; one that was cut off is told by the next watch', async (t) => {
+test('a chunked event is one event, and a truncated one is delivered by the next watch', async (t) => {
   const { cluster } = await watching(t, clusterWith('a'));
   await eventually('a watch', () => cluster.watches.size === 1);
   const metadata = { namespace: 'shop', name: 'ü', resourceVersion: '12' };
@@ -151,7 +151,7 @@ for (const garbage of [
   });
 }
 
-test('a watch that says nothing for too long is given up for another', async (t) => {
+test('a watch that is silent for too long is replaced', async (t) => {
   const { cluster, api } = await watching(t, clusterWith('a'), { silence: 50 });
   await eventually('a third watch', () => watchVersions(api).length >= 3);
   assert.match(cluster.errors[0] ?? '', /silent for 0.05 s/);
@@ -160,7 +160,7 @@ test('a watch that says nothing for too long is given up for another', async (t)
   await eventually('b is told', () => cluster.told.includes('b'));
 });
 
-test('everything is listed and compared now and then, in case an event was lost', async (t) => {
+test('it resyncs periodically, in case an event was lost', async (t) => {
   const { cluster, api } = await watching(t, clusterWith('a', 'b'), { resync: 0 });
   await eventually('a watch', () => cluster.watches.size === 1);
   cluster.removeSilently('a');
@@ -170,7 +170,7 @@ test('everything is listed and compared now and then, in case an event was lost'
   assert.ok(lists(api) >= 2);
 });
 
-test('while nothing works it keeps what it has, says why, and comes back by itself', async (t) => {
+test('during an outage it keeps its objects, reports the problem, and recovers by itself', async (t) => {
   const { cluster, informer } = await watching(t, clusterWith('a'));
   await eventually('a watch', () => cluster.watches.size === 1);
   cluster.interfere = (_, response) => {
@@ -190,7 +190,7 @@ test('while nothing works it keeps what it has, says why, and comes back by itse
   assert.equal(informer.problem, undefined);
 });
 
-test('a first list that is refused is tried again until it works', async (t) => {
+test('a rejected first list is retried until it succeeds', async (t) => {
   const cluster = clusterWith('a');
   cluster.interfere = (_, response) => {
     refuse(response, 403, 'Forbidden');
@@ -205,7 +205,7 @@ test('a first list that is refused is tried again until it works', async (t) => 
   assert.deepEqual(cluster.told, ['a']);
 });
 
-test('it ends with its signal, with nothing left open, and whoever waits for it hears of it', async (t) => {
+test('it stops with its signal, leaves nothing open, and rejects those that wait for it', async (t) => {
   const cluster = clusterWith('a');
   const { stop, ended, informer } = await watching(t, cluster);
   await eventually('a watch', () => cluster.watches.size === 1);
@@ -221,7 +221,7 @@ test('it ends with its signal, with nothing left open, and whoever waits for it 
   await assert.rejects(other.informer.synced, /ended early/);
 });
 
-test('a server that ends every watch at once is not asked in a hot loop', async (t) => {
+test('a server that ends every watch immediately is not polled in a hot loop', async (t) => {
   const cluster = clusterWith('a');
   cluster.interfere = (asked, response) => {
     if (asked.query.get('watch') !== 'true') return false;

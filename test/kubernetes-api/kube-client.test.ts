@@ -15,7 +15,7 @@ import { configMap, fakeApi, json, listOf, refuse } from './fake-api.ts';
 const ref = { namespace: 'shop', name: 'a' };
 const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: ref, data: { x: '1' } };
 
-/** What a promise is rejected with. */
+/** Returns the reason that a promise is rejected with. */
 async function failure(promise: Promise<unknown>): Promise<unknown> {
   return promise.then(
     () => assert.fail('it was accepted'),
@@ -23,7 +23,7 @@ async function failure(promise: Promise<unknown>): Promise<unknown> {
   );
 }
 
-test('apply sends the object under our name, by force, without bookkeeping, and conditionally', async (t) => {
+test('apply sends the object with our field manager, forced, without managedFields, and with its precondition', async (t) => {
   const api = await fakeApi(t, (_, response) => json(response, configMap('a', '2')));
   const metadata = { ...ref, resourceVersion: '1', managedFields: [{ manager: 'other' }] };
   await api.client.apply({ ...object, metadata }, { dryRun: true });
@@ -49,7 +49,7 @@ test('objects come without managedFields', async (t) => {
   assert.deepEqual(items, [{ apiVersion: 'v1', kind: 'ConfigMap', metadata: ref }]);
 });
 
-test('an object that is not there is undefined; a type that is not there is an error', async (t) => {
+test('a missing object is undefined, and a missing type is an error', async (t) => {
   const api = await fakeApi(t, (asked, response) => {
     if (asked.path.includes('/api/v1/')) refuse(response, 404, 'NotFound');
     else response.writeHead(404).end('404 page not found\n');
@@ -61,7 +61,7 @@ test('an object that is not there is undefined; a type that is not there is an e
   );
 });
 
-test('refusals are told apart, and say what was attempted', async (t) => {
+test('API errors are distinguished, and say what was attempted', async (t) => {
   const codes: [number, string][] = [];
   const api = await fakeApi(t, (_, response) => refuse(response, ...(codes.shift() ?? [500, 'None'])));
   const refused = async (code: number, reason: string): Promise<unknown> => {
@@ -93,7 +93,7 @@ test('what the API server says about an invalid Secret is not repeated', async (
   assert.doesNotMatch(error.message, /geheim/);
 });
 
-test('a token that is refused is replaced once', async (t) => {
+test('a rejected token is refreshed once', async (t) => {
   const given: string[] = [];
   const api = await fakeApi(
     t,
@@ -109,13 +109,13 @@ test('a token that is refused is replaced once', async (t) => {
   assert.deepEqual(given, ['Bearer old', 'Bearer new', 'Bearer old', 'Bearer new']);
 });
 
-test('a token that stays refused is an error', async (t) => {
+test('a token that is rejected again is an error', async (t) => {
   const api = await fakeApi(t, (_, response) => refuse(response, 401, 'Unauthorized'));
   await assert.rejects(api.client.get(RESOURCE_TYPES.ConfigMap, ref), /401 Unauthorized/);
   assert.equal(api.asked.length, 2);
 });
 
-test('a read whose connection is cut is done once more; a write is not', async (t) => {
+test('a read whose connection is reset is retried once, and a write is not', async (t) => {
   let cuts = 1;
   const api = await fakeApi(t, (_, response) => {
     if (cuts-- > 0) response.destroy();
@@ -132,7 +132,7 @@ test('a read whose connection is cut is done once more; a write is not', async (
   );
 });
 
-test('an answer that is cut in the middle is no answer', async (t) => {
+test('a truncated response counts as no response', async (t) => {
   const api = await fakeApi(t, (_, response) => {
     response.writeHead(200, { 'content-length': '1000' });
     response.write('{"metadata":', () => response.destroy());
@@ -140,7 +140,7 @@ test('an answer that is cut in the middle is no answer', async (t) => {
   await assert.rejects(api.client.apply(object), KubeUnreachable);
 });
 
-test('an answer that is not JSON is no answer', async (t) => {
+test('a response that is not JSON counts as no response', async (t) => {
   const api = await fakeApi(
     t,
     (_, response) => void response.writeHead(200).end('<html>Please log in</html>'),
@@ -149,7 +149,7 @@ test('an answer that is not JSON is no answer', async (t) => {
   await assert.rejects(api.client.list(RESOURCE_TYPES.ConfigMap), /not a list/);
 });
 
-test('a server that asks for patience gets it', async (t) => {
+test('Retry-After is honoured', async (t) => {
   let busy = 2;
   const api = await fakeApi(t, (_, response) => {
     if (busy-- > 0) refuse(response, 429, 'TooManyRequests', { 'retry-after': '0' });
@@ -159,7 +159,7 @@ test('a server that asks for patience gets it', async (t) => {
   assert.equal(api.asked.length, 3);
 });
 
-test('patience with a server is bounded, and ends with the signal', async (t) => {
+test('retries for Retry-After are limited, and stop with the signal', async (t) => {
   let after = '0';
   const api = await fakeApi(t, (_, response) =>
     refuse(response, 429, 'TooManyRequests', { 'retry-after': after }),
@@ -173,7 +173,7 @@ test('patience with a server is bounded, and ends with the signal', async (t) =>
   await assert.rejects(pending, /enough/);
 });
 
-test('an eviction that a disruption budget forbids is told at once', async (t) => {
+test('an eviction that a disruption budget forbids is reported immediately', async (t) => {
   const statuses = [201, 429, 404];
   const api = await fakeApi(t, (_, response) =>
     json(response, { kind: 'Status' }, statuses.shift() ?? 500, { 'retry-after': '10' }),
@@ -189,7 +189,7 @@ test('an eviction that a disruption budget forbids is told at once', async (t) =
   await assert.rejects(api.client.evict(pod), KubeApiError);
 });
 
-test('a server that does not answer is given up after the timeout', async (t) => {
+test('a request to an unresponsive server times out', async (t) => {
   const api = await fakeApi(t, () => undefined);
   await assert.rejects(
     api.client.raw('GET', '/version', { timeoutMs: 20 }),
@@ -197,7 +197,7 @@ test('a server that does not answer is given up after the timeout', async (t) =>
   );
 });
 
-test('a server that answers drop by drop is given up after the timeout', async (t) => {
+test('a request whose response trickles in times out', async (t) => {
   const api = await fakeApi(t, (_, response) => {
     response.writeHead(200);
     const drops = setInterval(() => response.write('x'), 2);
@@ -206,7 +206,7 @@ test('a server that answers drop by drop is given up after the timeout', async (
   await assert.rejects(api.client.raw('GET', '/version', { timeoutMs: 30 }), KubeUnreachable);
 });
 
-test('an aborted request rejects with the reason, whether before it began or under way', async (t) => {
+test('an aborted request rejects with the reason, whether before it started or in flight', async (t) => {
   const stop = new AbortController();
   const api = await fakeApi(t, () => stop.abort(new Error('no longer needed')));
   await assert.rejects(api.client.get(RESOURCE_TYPES.ConfigMap, ref, stop.signal), /no longer needed/);
@@ -232,7 +232,7 @@ test('a list is read in pages', async (t) => {
   for (const { query } of api.asked) assert.equal(query.get('labelSelector'), 'a=b');
 });
 
-test('a list whose version ends between two pages is read again from the start, once each', async (t) => {
+test('a list whose version expires between two pages is read again from the start, without duplicates', async (t) => {
   const api = await fakeApi(t, (asked, response) => {
     if (asked.query.has('continue')) refuse(response, 410, 'Expired');
     else if (asked.query.has('limit')) json(response, listOf('7', [configMap('a', '1')], 'more'));
@@ -242,7 +242,7 @@ test('a list whose version ends between two pages is read again from the start, 
   assert.deepEqual([items.length, resourceVersion], [2, '9']);
 });
 
-test('deleting what is not there is fine; preconditions are sent', async (t) => {
+test('deleting a missing object succeeds, and preconditions are sent', async (t) => {
   const statuses: [number, string][] = [
     [404, 'NotFound'],
     [409, 'Conflict'],
@@ -258,13 +258,13 @@ test('deleting what is not there is fine; preconditions are sent', async (t) => 
   });
 });
 
-test('one connection carries request after request', async (t) => {
+test('one connection is reused for successive requests', async (t) => {
   const api = await fakeApi(t, (_, response) => json(response, configMap('a', '1')));
   for (let time = 0; time < 20; time++) await api.client.get(RESOURCE_TYPES.ConfigMap, ref);
   assert.equal(api.connections(), 1);
 });
 
-test('a stream gives what comes as it comes, and rejects when it is cut', async (t) => {
+test('a stream delivers data as it arrives, and rejects when it is cut', async (t) => {
   const more = Promise.withResolvers<void>();
   const api = await fakeApi(t, async (_, response) => {
     response.writeHead(200).write('first');
@@ -282,7 +282,7 @@ test('a stream gives what comes as it comes, and rejects when it is cut', async 
   assert.deepEqual(got, ['first', 'second']);
 });
 
-test('who leaves a stream ends its connection', async (t) => {
+test('leaving a stream closes its connection', async (t) => {
   const closed = Promise.withResolvers<void>();
   const api = await fakeApi(t, (_, response) => {
     response.once('close', () => closed.resolve());
@@ -292,7 +292,7 @@ test('who leaves a stream ends its connection', async (t) => {
   await closed.promise;
 });
 
-test('a server that nobody can reach is named', async (t) => {
+test('an unreachable server is named', async (t) => {
   const api = await fakeApi(t, () => undefined);
   const connection = { ...api.connection, server: 'https://127.0.0.1:1' };
   const client = new KubeClient(connection, { userAgent: 'x', manager: 'x' });

@@ -21,7 +21,7 @@ interface Entry {
   readonly context?: object;
 }
 
-/** A kubeconfig with one context, `shop`, as the environment that names it. */
+/** Writes a kubeconfig with the single context `shop`, and returns an environment that points to it. */
 async function kubeconfig(t: TestContext, { cluster, user, context }: Entry): Promise<Environment> {
   const path = join(await folder(t), 'config');
   const config = {
@@ -34,7 +34,7 @@ async function kubeconfig(t: TestContext, { cluster, user, context }: Entry): Pr
   return { ...process.env, HTTPS_PROXY: '', https_proxy: '', KUBECONFIG: path };
 }
 
-/** A plugin that prints its n-th answer, and counts its calls in a file beside it. */
+/** Writes a plugin that prints its nth answer on its nth call, and counts the calls in a file. */
 async function plugin(t: TestContext, answers: readonly object[]): Promise<string> {
   const path = join(await folder(t), 'plugin');
   const script = `#!${process.execPath}
@@ -87,7 +87,7 @@ test('a token file is read again when its token is refused', async (t) => {
   assert.deepEqual(await credentials(true), { token: 'two' });
 });
 
-test('a plugin is asked once, and again when its answer has run out or was refused', async (t) => {
+test('a plugin is run once, and again when its credentials have expired or were rejected', async (t) => {
   const later = new Date(Date.now() + 3_600_000).toISOString();
   const soon = new Date(Date.now() + 1_000).toISOString();
   const command = await plugin(t, [
@@ -103,14 +103,14 @@ test('a plugin is asked once, and again when its answer has run out or was refus
   assert.deepEqual(await credentials(), { token: 'three' });
 });
 
-test('a plugin is told what is wanted, and given its environment', async (t) => {
+test('a plugin gets its request and its environment', async (t) => {
   const command = await plugin(t, [{ token: 'INFO' }]);
   const env = await kubeconfig(t, exec(command, { env: [{ name: 'ADDED', value: 'added' }] }));
   const { token } = await (await kubeconfigConnection({ env })).credentials();
   assert.match(token ?? '', /"kind":"ExecCredential","spec":\{"interactive":false\}.*added$/);
 });
 
-test('a plugin that wants to know the cluster is told, with what the kubeconfig has for it', async (t) => {
+test('a plugin that asks for cluster information gets it, with its kubeconfig extension', async (t) => {
   const path = join(await folder(t), 'ca.pem');
   await writeFile(path, 'CA');
   const config = { audience: 'shop' };
@@ -183,7 +183,7 @@ for (const [what, entry, message] of refusals) {
   });
 }
 
-test('a context that is not there is answered with those that are', async (t) => {
+test('an unknown context is rejected with a list of the existing ones', async (t) => {
   const env = await kubeconfig(t, {});
   await assert.rejects(
     kubeconfigConnection({ env, context: 'prod' }),
@@ -198,7 +198,7 @@ test('without any file it says where it looked', async (t) => {
   await assert.rejects(kubeconfigConnection({ env }), /there is no .*\/a, no .*\/b\./);
 });
 
-test('of several files those that are missing do no harm', async (t) => {
+test('missing files among several are ignored', async (t) => {
   const env = await kubeconfig(t, {});
   const both = { ...env, KUBECONFIG: `/nowhere/config:${env['KUBECONFIG'] ?? ''}` };
   assert.equal((await kubeconfigConnection({ env: both })).server, 'https://k.example:6443');

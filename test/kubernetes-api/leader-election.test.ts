@@ -7,7 +7,7 @@ import { eventually } from '../support/haproxy.ts';
 import { fakeApi, type FakeApi } from './fake-api.ts';
 import { FakeLeases } from './fake-leases.ts';
 
-/** A machine that is busy holds this process up for longer than a moment: nobody is to lose a lease by that. */
+/** The times are long, so that no candidate loses its Lease because a busy machine delays this process. */
 const times: LeaseTimes = { duration: 4_000, renewDeadline: 2_500, retry: 20 };
 
 interface Candidate {
@@ -24,7 +24,7 @@ async function election(t: TestContext): Promise<{ leases: FakeLeases; api: Fake
   return { leases, api };
 }
 
-/** Leads until it is told to stop, unless it is given something else to do. */
+/** Starts a candidate. By default it leads until it is told to stop. */
 function candidate(
   t: TestContext,
   api: FakeApi,
@@ -52,7 +52,7 @@ function candidate(
     },
     stop.signal,
   );
-  ended.catch(() => undefined); // tests that expect a failure wait for it themselves
+  ended.catch(() => undefined); // Tests that expect a failure await it themselves.
   const end = async (): Promise<void> => {
     stop.abort(new Error('stopped by the test'));
     await ended;
@@ -82,7 +82,7 @@ test('one of several leads, and keeps leading by renewing', async (t) => {
   assert.equal(leases.lease?.spec?.leaseTransitions, 0);
 });
 
-test('a leader that ends gives the lease up, and the next one leads without waiting for its end', async (t) => {
+test('a leader that stops releases the lease, and the next one leads without waiting for it to expire', async (t) => {
   const { leases, api } = await election(t);
   const first = candidate(t, api, 'a');
   await eventually('a leads', () => first.leads());
@@ -114,7 +114,7 @@ test('a leader that cannot renew has stopped before another begins, and leads ag
   assert.equal(first.terms.length, 2);
 });
 
-test('a process that was frozen knows at once that its time is over, before any timer has run', async (t) => {
+test('a process that was frozen knows immediately that its term is over, before any timer has fired', async (t) => {
   const { api } = await election(t);
   const one = candidate(t, api, 'a');
   await eventually('a leads', () => one.leads());
@@ -126,7 +126,7 @@ test('a process that was frozen knows at once that its time is over, before any 
   assert.equal(term.stillLeading(), false);
 });
 
-test('a renewal that was done but whose answer was lost does not end the term', async (t) => {
+test('a renewal that succeeded but whose response was lost does not end the term', async (t) => {
   const { leases, api } = await election(t);
   const one = candidate(t, api, 'a');
   await eventually('a leads', () => one.leads());
@@ -138,7 +138,7 @@ test('a renewal that was done but whose answer was lost does not end the term', 
   assert.ok(one.leads());
 });
 
-test('a lease that somebody else holds ends the term at once', async (t) => {
+test('a lease with another holder ends the term immediately', async (t) => {
   const { leases, api } = await election(t);
   const one = candidate(t, api, 'a');
   await eventually('a leads', () => one.leads());
@@ -153,7 +153,7 @@ test('a lease that somebody else holds ends the term at once', async (t) => {
   assert.equal(leases.lease.spec?.holderIdentity, 'other');
 });
 
-test('a lease that was deleted is made again, and the term goes on', async (t) => {
+test('a deleted lease is recreated, and the term continues', async (t) => {
   const { leases, api } = await election(t);
   const one = candidate(t, api, 'a');
   await eventually('a leads', () => one.leads());
@@ -163,7 +163,7 @@ test('a lease that was deleted is made again, and the term goes on', async (t) =
   assert.equal(one.terms.length, 1);
 });
 
-test('while the work winds up, the lease is kept', async (t) => {
+test('the lease is kept while the work winds down', async (t) => {
   const { leases, api } = await election(t);
   const windingUp = Promise.withResolvers<void>();
   const first = candidate(t, api, 'a', () => windingUp.promise);
@@ -179,7 +179,7 @@ test('while the work winds up, the lease is kept', async (t) => {
   await eventually('b leads', () => second.leads());
 });
 
-test('work that ends by itself ends it, and work that fails fails it; the lease is given up', async (t) => {
+test('it returns or fails when its work does, and releases the lease', async (t) => {
   const { leases, api } = await election(t);
   await candidate(t, api, 'a', () => Promise.resolve()).ended;
   assert.equal(leases.lease?.spec?.holderIdentity, '');
@@ -188,7 +188,7 @@ test('work that ends by itself ends it, and work that fails fails it; the lease 
   assert.equal(leases.lease.spec.holderIdentity, '');
 });
 
-test('who never led ends without a trace', async (t) => {
+test('a candidate that never led stops without a trace', async (t) => {
   const { leases, api } = await election(t);
   leases.fate = () => 'lost';
   const one = candidate(t, api, 'a');

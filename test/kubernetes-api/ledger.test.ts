@@ -1,4 +1,4 @@
-/** The ledger of an application on a cluster, asked through the API server. */
+/** Requests to an application's ledger on Kubernetes, through the API server. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -39,7 +39,7 @@ async function ledgerOn(t: TestContext, answer: Answer): Promise<{ ledger: Ledge
   return { ledger, api };
 }
 
-test('its secret is in no path, which API servers write down', async (t) => {
+test('its secret is not in any path, because API servers log paths', async (t) => {
   const { ledger, api } = await ledgerOn(t, (_, response) => json(response, { entries: [] }));
   assert.deepEqual(await ledger.read('orders'), []);
   const { path, headers } = api.asked.at(-1) ?? assert.fail();
@@ -59,7 +59,7 @@ test('it is followed as it grows', async (t) => {
   }
 });
 
-test('without the right to ask it the API server’s own words are told at once', async (t) => {
+test('without permission, the API server’s own message is reported immediately', async (t) => {
   const { ledger } = await ledgerOn(t, (_, response) => refuse(response, 403, 'Forbidden'));
   await assert.rejects(
     ledger.read('orders'),

@@ -1,4 +1,4 @@
-/** An API server that only a proxy reaches, with and without TLS. */
+/** An API server that is only reachable through a proxy, with and without TLS. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -17,7 +17,7 @@ interface Proxy {
   readonly asked: IncomingMessage[];
 }
 
-/** Connects whatever it is asked for to one port of this machine; without one it refuses. */
+/** Starts a proxy that tunnels every request to one local port. Without a port it refuses. */
 async function proxyTo(t: TestContext, port?: number): Promise<Proxy> {
   const asked: IncomingMessage[] = [];
   const sockets = new Set<Socket>();
@@ -48,7 +48,7 @@ function clientOf(t: TestContext, connection: Omit<KubeConnection, 'namespace' |
   return client;
 }
 
-test('requests go through the proxy, over one connection, and it is told who asks', async (t) => {
+test('requests go through the proxy over one connection, with the proxy’s credentials', async (t) => {
   const api = await fakeApi(t, (_, response) => json(response, {}));
   const proxy = await proxyTo(t, Number(new URL(api.connection.server).port));
   const client = clientOf(t, { server: 'http://api.example:6443', proxy: proxy.url });

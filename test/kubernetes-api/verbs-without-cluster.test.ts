@@ -1,4 +1,4 @@
-/** What the verbs for clusters do and say where there is none. */
+/** The behaviour of the Kubernetes commands when there is no cluster. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
@@ -18,7 +18,7 @@ migrations: { path: ./migrations }
 smoke: [{ path: / }, { path: /missing, status: 404 }]
 `;
 const FILES = { 'migrations/V1__a.sql': 'CREATE TABLE a (id INT);\n' };
-/** No cluster can be meant by accident. */
+/** This keeps the test from reaching a real cluster. */
 const env = { KUBECONFIG: '/dev/null' };
 
 async function documents(folder: AppFolder, ...args: string[]): Promise<Record<string, unknown>[]> {
@@ -68,7 +68,7 @@ const REFUSED: readonly (readonly [args: readonly string[], word: RegExp])[] = [
   [['smoke', '--url', 'somewhere'], /--url is a URL/],
 ];
 
-test('a verb that lacks its cluster says what to do', async () => {
+test('a command that has no cluster says what to do', async () => {
   await using folder = await AppFolder.create(SHOP, { files: FILES, env });
   for (const [args, word] of REFUSED) {
     const { code, stderr } = await folder.run(args);
@@ -83,7 +83,7 @@ async function serve(listener: RequestListener): Promise<{ url: string; close: (
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() };
 }
 
-test('smoke sends the requests of the file, and is patient with an application that is not there yet', async () => {
+test('smoke sends the file’s requests, and waits for an application that is not up yet', async () => {
   await using folder = await AppFolder.create(SHOP, { files: FILES, env });
   let asked = 0;
   const { url, close } = await serve((request, response) => {
@@ -100,7 +100,7 @@ test('smoke sends the requests of the file, and is patient with an application t
   }
 });
 
-test('smoke fails with a wrong answer at once, and when nobody answers in time', async () => {
+test('smoke fails immediately on a wrong response, and when there is none in time', async () => {
   const own = { HOLDFAST_SMOKE: JSON.stringify([{ path: '/', method: 'POST', body: 'x', status: 201 }]) };
   await using folder = await AppFolder.create(SHOP, { files: FILES, env: { ...env, ...own } });
   const { url, close } = await serve((_, response) => response.writeHead(500).end());

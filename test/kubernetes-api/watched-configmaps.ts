@@ -1,4 +1,4 @@
-/** A fake API server with ConfigMaps whose every list and watch a test can interfere with. */
+/** A fake API server with ConfigMaps, in which a test can interfere with every list and watch. */
 import type { ServerResponse } from 'node:http';
 import type { TestContext } from 'node:test';
 import { Informer, type InformerPace } from '../../src/kube/informer.ts';
@@ -12,11 +12,11 @@ interface Stored {
   readonly version: number;
 }
 
-/** Ends in good time and forgives at once. */
+/** Short timeouts and almost no backoff. */
 const PACE: Partial<InformerPace> = { delays: { first: 1, most: 5 }, silence: 5_000, watchLife: 60_000 };
 
 export class WatchedConfigMaps {
-  /** Called before every answer; true means that it has answered. */
+  /** Called before every response. It returns true if it has responded itself. */
   interfere: Interference = () => false;
   readonly told: string[] = [];
   readonly errors: string[] = [];
@@ -25,7 +25,7 @@ export class WatchedConfigMaps {
   readonly #watches = new Set<ServerResponse>();
   #version = 10;
 
-  /** Events up to this version are forgotten: a watch from before gets 410. */
+  /** Events up to this version have expired, so a watch from an earlier one gets 410. */
   #forgotten = 0;
 
   get version(): string {
@@ -48,7 +48,7 @@ export class WatchedConfigMaps {
     this.#tell('DELETED', name);
   }
 
-  /** A change of which no watch ever hears. */
+  /** Deletes an object without any watch event. */
   removeSilently(name: string): void {
     this.#objects.delete(name);
     this.#version += 1;
@@ -63,7 +63,7 @@ export class WatchedConfigMaps {
     this.#log.length = 0;
   }
 
-  /** Sends raw bytes to all who watch. */
+  /** Sends raw bytes to all watches. */
   send(bytes: string): void {
     for (const watch of this.#watches) watch.write(bytes);
   }
@@ -115,7 +115,7 @@ export interface Watching {
   readonly ended: Promise<void>;
 }
 
-/** An informer at work against it; what it tells is in `cluster.told`, as `name` or `-name`. */
+/** Starts an informer against the fake server. Its notifications are in `cluster.told`, as `name` or `-name`. */
 export async function watching(
   t: TestContext,
   cluster: WatchedConfigMaps,

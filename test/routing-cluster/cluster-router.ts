@@ -1,4 +1,4 @@
-/** Routers as they run in pods, with addresses of the loopback network, a real HAProxy each, and a fake API. */
+/** Routers as they run in pods, each with a loopback address and a real HAProxy, against a fake API. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,15 +10,15 @@ import { RuntimeSocket } from '../../src/routing/router/runtime/runtime-socket.t
 import { APP, type FakeApi } from './fake-api.ts';
 
 export const TOKEN = 'internal';
-/** One that another has just been started for waits 5 s for that one, see `RouterChanges.mayReload`. */
+/** A router waits 5 s for a peer that has just started; see `RouterChanges.mayReload`. */
 const READY_WITHIN_MS = 120_000;
 
 export interface RouterAt {
   readonly name: string;
-  /** An address of the loopback network; ports are those of a pod. */
+  /** A loopback address. The ports are the same as in a pod. */
   readonly host: string;
   readonly api: FakeApi;
-  /** How long it goes on serving when it is to end; s. */
+  /** How long it keeps serving after SIGTERM, in seconds. */
   readonly grace?: string;
 }
 
@@ -61,7 +61,7 @@ export class ClusterRouter {
     this.#run.catch(() => undefined);
   }
 
-  /** Starts one; it may not be ready for a while. */
+  /** Starts a router, which may not be ready for a while. */
   static async start(at: RouterAt): Promise<ClusterRouter> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-router-'));
     await writeFile(join(folder, 'token'), `${TOKEN}\n`);
@@ -94,18 +94,18 @@ export class ClusterRouter {
     return routerState.parse(await (await this.get('/state')).json());
   }
 
-  /** Pid of HAProxy's worker: another one after a reload. */
+  /** Returns the pid of HAProxy's worker, which changes with a reload. */
   async worker(): Promise<number> {
     return Number(/^Pid: (\d+)$/m.exec(await this.runtime.ask('show info'))?.[1] ?? Number.NaN);
   }
 
-  /** As the kubelet ends a pod. Fulfilled when it has ended. */
+  /** Terminates it as the kubelet would, and resolves when it has exited. */
   async end(): Promise<void> {
     this.#interrupted.abort();
     await this.#run;
   }
 
-  /** Ends it at once. */
+  /** Stops it immediately. */
   async close(): Promise<void> {
     this.#hurried.abort();
     await this.end();

@@ -26,7 +26,7 @@ async function farInstance(name: string, number: number): Promise<FarInstance> {
   return instance;
 }
 
-/** A request whose end can be looked at. */
+/** Starts a request whose outcome can be inspected. */
 function inFlight(
   { host }: ClusterRouter,
   user: string,
@@ -47,7 +47,7 @@ async function requestsAt(router: ClusterRouter, name: string): Promise<number> 
   return services['login']?.servers.find((server) => server.name === name)?.requests ?? 0;
 }
 
-/** The instance gets all new users from now on. */
+/** Makes the instance the owner of all slots. */
 async function own(router: ClusterRouter, { name }: FarInstance): Promise<void> {
   const table = shop.own(name);
   await eventually('the table is in force', async () => {
@@ -56,7 +56,7 @@ async function own(router: ClusterRouter, { name }: FarInstance): Promise<void> 
   });
 }
 
-test('requests in flight to a machine that died end soon, those to an instance that is only frozen go on', async () => {
+test('requests in flight to a dead node are aborted soon, and those to a frozen instance continue', async () => {
   const router = await shop.readyRouter(2);
   const [frozen, deaf, mute] = [
     await farInstance('login-a', 0),
@@ -72,7 +72,7 @@ test('requests in flight to a machine that died end soon, those to an instance t
   const heard = inFlight(router, 'bob', '/login/hold');
   await eventually('bob is heard', async () => (await requestsAt(router, mute.name)) === 1);
   await own(router, deaf);
-  // Her connections, to the router and from there on, are kept and used again.
+  // The user's connections, to the router and from there to the instance, are kept alive and reused.
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   resources.defer(() => agent.destroy());
   for (const path of ['/login', '/login']) {
@@ -86,7 +86,7 @@ test('requests in flight to a machine that died end soon, those to an instance t
   await eventually('what was never heard is over', () => unheard.over !== undefined);
   await eventually('what was heard and never answered is over', () => heard.over !== undefined);
   assert.equal(waits.over, undefined);
-  // Checks have gone unanswered for seconds by now.
+  // By now the health checks have failed for several seconds.
   const late = inFlight(router, 'alice', '/login');
   await eventually('she is sent there as ever', async () => (await requestsAt(router, frozen.name)) === 2);
   frozen.signal('SIGCONT');

@@ -27,14 +27,14 @@ afterEach(async () => {
   await shop.close();
 });
 
-/** The pod's address, where its hook asks. */
+/** The pod's address, which its preStop hook calls. */
 const POD = loopback(20);
 
 interface Sidecar {
   readonly lines: string[];
-  /** Asks as the kubelet does: answered when the instance may end. */
+  /** Calls the hook as the kubelet does, and resolves when the instance may stop. */
   drain(): Promise<number>;
-  /** Asks as any pod can, or as the kubelet does before it restarts a container. */
+  /** Sends the request as any pod can, or as the kubelet does before it restarts a container. */
   request(): Promise<number>;
   /** Does what the sidecar's own preStop hook does. */
   terminate(): Promise<void>;
@@ -48,7 +48,7 @@ async function sidecar(routers: string, drain = 60_000, host = POD): Promise<Sid
   const over = new AbortController();
   const lines: string[] = [];
   const termination = { file: join(folder, 'begun'), within: 300 };
-  // As after a restart of the pod's sandbox.
+  // This simulates a restart of the pod's sandbox.
   await writeFile(termination.file, '');
   const settings = { service: 'login', instance: 'login-a', routers, tokenFile, host, drain, termination };
   const served = serveDrain(settings, (text) => lines.push(text), over.signal);
@@ -77,7 +77,7 @@ async function knowsPin(router: ClusterRouter, user: string): Promise<void> {
   );
 }
 
-test('an instance may end when the table does not name it and its users are gone', async () => {
+test('an instance may stop when the table no longer includes it and its users are gone', async () => {
   shop.idleMs = 4_000;
   const leaving = await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
@@ -95,7 +95,7 @@ test('an instance may end when the table does not name it and its users are gone
   assert.equal((await login(router, 'alice')).body, 'login-b');
 });
 
-test('every router has to agree, and one that does not serve yet has not', async () => {
+test('every router has to agree, and one that is not serving yet has not', async () => {
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a', 'login-b');
@@ -111,7 +111,7 @@ test('every router has to agree, and one that does not serve yet has not', async
   assert.equal(await drained, 200);
 });
 
-soak('without routers the application is being removed: the instance may end', async () => {
+soak('without routers the application is being deleted, so the instance may stop', async () => {
   const pod = await sidecar('routers.invalid');
   assert.equal(await pod.drain(), 200);
 });
@@ -124,7 +124,7 @@ test('a request before the pod terminates is refused, and leaves the whole drain
   assert.match(pod.lines.join('\n'), /^waits: .*\nthe drain time is over/);
 });
 
-test('who asks and goes away leaves nothing behind, and asks again', async () => {
+test('a client that disconnects leaves nothing behind, and can ask again', async () => {
   const pod = await sidecar(loopback(2));
   await pod.terminate();
   const leaves = new AbortController();
@@ -138,7 +138,7 @@ test('who asks and goes away leaves nothing behind, and asks again', async () =>
   assert.equal(await pod.drain(), 200);
 });
 
-test('when the drain time is over users are let go at every router, before the instance ends', async () => {
+test('when the drain time is over, users are released on every router before the instance stops', async () => {
   const leaving = await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -147,7 +147,7 @@ test('when the drain time is over users are let go at every router, before the i
   const address = await new ServiceAddress(routers.map(({ host }) => host)).start();
   resources.defer(() => address.close());
   const users = Array.from({ length: 10 }, (_, n) => `user-${n}`);
-  // Each request on a connection of its own: through one router or the other.
+  // Each request uses its own connection, so it goes through either router.
   const clients = new KeepAliveLoad(
     { host: HOST, port: address.port, path: '/login', reconnects: true },
     users,
@@ -177,7 +177,7 @@ test('when the drain time is over users are let go at every router, before the i
   assert.equal(await routers[0]?.worker(), worker);
 });
 
-test('users stay where they are until the table names others, though the drain time is over', async () => {
+test('users stay where they are until the table names another owner, even after the drain time', async () => {
   const leaving = await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -210,7 +210,7 @@ test('users stay where they are until the table names others, though the drain t
   }
 });
 
-test('who was let go is also let go by a worker that stops, whose connections clients have kept', async () => {
+test('a release also applies to a stopping worker with keep-alive connections', async () => {
   const leaving = await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -223,7 +223,7 @@ test('who was let go is also let go by a worker that stops, whose connections cl
   });
   for (const ask of kept) assert.equal((await request(ask)).body, 'login-a');
   const worker = await router.worker();
-  // Another router, which it is to know, makes it reload.
+  // A new peer makes the router reload.
   await shop.readyRouter(3);
   assert.notEqual(await router.worker(), worker);
   shop.show('login', leaving, { terminating: true });
@@ -237,7 +237,7 @@ test('who was let go is also let go by a worker that stops, whose connections cl
 });
 
 soak(
-  'a router that nobody could ask hears from the others that users were let go, also one that starts then',
+  'an unreachable router learns of a release from its peers, and so does one that starts later',
   async () => {
     const leaving = await shop.instance('login', 'login-a');
     await shop.instance('login', 'login-b');
@@ -252,7 +252,7 @@ soak(
       await eventually('it is closed', async () => (await router.state()).services['login']?.epoch === epoch);
     assert.equal((await login(other, 'alice')).body, 'login-a');
     assert.equal(await pod.drain(), 200);
-    // Its endpoint is listed as before.
+    // Its endpoint stays listed.
     await leaving.crash();
     for (const router of [other, asked])
       await eventually(
@@ -267,7 +267,7 @@ soak(
   },
 );
 
-soak('a router that does not answer holds the end back for ten seconds at most', async () => {
+soak('an unresponsive router delays the termination by at most ten seconds', async () => {
   const silent = createServer();
   silent.listen(8081, loopback(2));
   await once(silent, 'listening');
@@ -281,7 +281,7 @@ soak('a router that does not answer holds the end back for ten seconds at most',
   );
 });
 
-test('nobody waits for a router where nothing listens: it learns from the others when it starts', async () => {
+test('a router that refuses connections is not waited for, and learns from its peers when it starts', async () => {
   const pod = await sidecar(loopback(2), 200);
   assert.equal(await pod.drain(), 200);
   assert.ok(said(pod, /all users have been released/));

@@ -1,4 +1,4 @@
-/** What a router that ends does for clients who still have a connection to it. */
+/** How a terminating router treats clients that still have a connection to it. */
 import assert from 'node:assert/strict';
 import { Agent } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
@@ -10,7 +10,7 @@ import { loopback } from './loopback.ts';
 import { KeepAliveLoad, request, type Answer } from './request.ts';
 import { Shop } from './shop.ts';
 
-/** HAProxy that was told to stop forgets its pins after 5 s when nobody learns them from it; ms. */
+/** A stopping HAProxy drops its stick tables after 5 s if no successor syncs them. This is in ms. */
 const PINS_FORGOTTEN = 7_000;
 
 let shop: Shop;
@@ -23,7 +23,7 @@ beforeEach(async () => {
 });
 afterEach(() => shop.close());
 
-/** Keeps its connection. */
+/** A client that keeps its connection alive. */
 class Client {
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
@@ -40,13 +40,13 @@ class Client {
   }
 }
 
-test('who keeps a connection to a router that ends is served as before, and then connects elsewhere', async () => {
+test('a keep-alive client of a terminating router is served as before, and then reconnects elsewhere', async () => {
   using early = new Client();
   using late = new Client();
   using other = new Client();
   shop.own('login-a');
   await eventually('the table is in force', async () => (await early.ask('alice')).body === 'login-a');
-  // Another router comes, so this one reloads: its old worker keeps the first client's connection.
+  // A new peer makes this router reload, and its old worker keeps the first client's connection.
   const worker = await router.worker();
   shop.api.set(slice('routers', { name: 'router-3', host: loopback(3) }));
   await eventually('it has reloaded', async () => (await router.worker()) !== worker);
@@ -68,7 +68,7 @@ test('who keeps a connection to a router that ends is served as before, and then
   await ended;
 });
 
-test('a router that ends serves who comes late, each with a connection of its own, until nobody comes', async () => {
+test('a terminating router serves late clients, each on its own connection, until no more come', async () => {
   shop.own('login-a');
   const ask = { host: router.host, path: '/login', headers: { 'x-user': 'alice' } };
   await eventually('the table is in force', async () => (await request(ask)).status === 200);

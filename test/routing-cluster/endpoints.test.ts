@@ -46,7 +46,7 @@ async function goesOn(load: KeepAliveLoad): Promise<void> {
   await eventually('the load goes on', () => load.answered > before + 300);
 }
 
-test('stateless instances come, end and go under load without a reload and without a failed request', async () => {
+test('stateless instances are added, terminated and removed under load, without a reload or a failed request', async () => {
   await shop.instance('web', 'web-a');
   const leaving = await shop.instance('web', 'web-b');
   shop.own();
@@ -71,7 +71,7 @@ test('stateless instances come, end and go under load without a reload and witho
   assert.equal(await router.worker(), worker);
 });
 
-test('routers of an application without sessions serve it, also when others of them come', async () => {
+test('routers serve a stateless application, even while other routers are added', async () => {
   const backends = STRUCTURE.backends.filter(({ stateful }) => stateful === undefined);
   shop.api.set(structureMap({ ...STRUCTURE, routes: [{ path: '/', service: 'web' }], backends }));
   await shop.instance('web', 'web-a');
@@ -81,7 +81,7 @@ test('routers of an application without sessions serve it, also when others of t
   }
 });
 
-test('an instance with sessions that ends keeps its users until it has gone; then they follow the table', async () => {
+test('a terminating stateful instance keeps its users until it is gone, and then they follow the table', async () => {
   const leaving = await shop.instance('login', 'login-a');
   shop.own('login-a');
   const router = await shop.readyRouter(2);
@@ -116,7 +116,7 @@ test('an instance with sessions that ends keeps its users until it has gone; the
   assert.equal(await router.worker(), worker);
 });
 
-test('an instance that is not ready yet is not routed to, and one that was keeps its place', async () => {
+test('an instance that is not ready yet gets no traffic, and one that was ready keeps its server', async () => {
   const early = await shop.instance('web', 'web-a', { ready: false });
   const known = await shop.instance('web', 'web-b');
   shop.own();
@@ -133,7 +133,7 @@ test('an instance that is not ready yet is not routed to, and one that was keeps
   assert.ok('web-b' in (await servers(router, 'web')), 'it has its place after a reload too');
 });
 
-test('another structure is taken over without a failed request', async () => {
+test('a new structure is loaded without a failed request', async () => {
   await shop.instance('web', 'web-a');
   shop.own();
   const router = await shop.readyRouter(2);
@@ -149,7 +149,7 @@ test('another structure is taken over without a failed request', async () => {
   assert.notEqual(await router.worker(), worker);
 });
 
-test('a damaged publication leaves the last good one in force and is told', async () => {
+test('a corrupt publication is logged and leaves the last good one active', async () => {
   await shop.instance('web', 'web-a');
   shop.own();
   const router = await shop.readyRouter(2);
@@ -159,7 +159,7 @@ test('a damaged publication leaves the last good one in force and is told', asyn
   assert.equal((await router.state()).generation, 'g-1');
 });
 
-test('while the API is away a router goes on, and one that starts waits', async () => {
+test('while the API is down a running router keeps serving, and a starting one waits', async () => {
   await shop.instance('web', 'web-a');
   shop.own();
   const router = await shop.readyRouter(2);
@@ -194,7 +194,7 @@ soak('routers are rolled under keep-alive clients without a failed request', asy
     address.routers = [...address.routers, next.host];
     const ended = leaving.end();
     await eventually('it is not ready', async () => !(await leaving.isReady()));
-    // Nodes hear of it later.
+    // Nodes learn of the termination later.
     await goesOn(clients);
     address.routers = address.routers.filter((host) => host !== leaving.host);
     await ended;
@@ -209,7 +209,7 @@ soak('routers are rolled under keep-alive clients without a failed request', asy
   );
 });
 
-test('the state is told to those only who have the token', async () => {
+test('the state API requires the token', async () => {
   shop.own();
   const router = await shop.readyRouter(2);
   for (const path of ['/state', '/instances/login/login-a', '/pins/login?key=alice']) {
@@ -223,7 +223,7 @@ test('the state is told to those only who have the token', async () => {
   assert.equal((await router.get('/pins/login')).status, 400);
 });
 
-soak('a router that does not run at its address any more disturbs nobody', async () => {
+soak('a peer that is no longer running at its address does no harm', async () => {
   await shop.instance('login', 'login-a');
   shop.own('login-a');
   const [one, two] = [await shop.readyRouter(2), await shop.readyRouter(3)];
@@ -243,7 +243,7 @@ soak('a router that does not run at its address any more disturbs nobody', async
   });
 });
 
-/** All users have a session at `login-a`, which is alone; there is another instance when this returns. */
+/** Gives all users a session on `login-a` while it is the only instance, and then adds another. */
 async function shopWithSessions(): Promise<{ router: ClusterRouter; leaving: TestInstance }> {
   const leaving = await shop.instance('login', 'login-a');
   shop.own('login-a');
@@ -258,7 +258,7 @@ async function shopWithSessions(): Promise<{ router: ClusterRouter; leaving: Tes
   return { router, leaving };
 }
 
-/** What all users together are told. */
+/** Returns the responses of all users. */
 async function served(router: ClusterRouter): Promise<string[]> {
   const answers = USERS.map(async (user) => {
     const ask = { host: router.host, path: '/login', headers: { 'x-user': user } };
@@ -273,7 +273,7 @@ async function isDown(router: ClusterRouter, name: string): Promise<boolean> {
   return services['login']?.servers.find((server) => server.name === name)?.up === false;
 }
 
-test('an instance that ends, is not ready and is down has been given up: its users follow the table', async () => {
+test('an instance that is terminating, unready and down is given up, and its users follow the table', async () => {
   const { router, leaving } = await shopWithSessions();
   await leaving.crash();
   await eventually('it is down', () => isDown(router, leaving.name));
@@ -291,7 +291,7 @@ test('an instance that ends, is not ready and is down has been given up: its use
   assert.deepEqual(Object.keys(await servers(router, 'login')), ['login-b'], 'it stays given up');
 });
 
-test('an instance that ends and is not ready keeps its users as long as it answers', async () => {
+test('a terminating, unready instance keeps its users as long as it responds', async () => {
   const { router, leaving } = await shopWithSessions();
   shop.show('login', leaving, { terminating: true, ready: false });
   await shop.instance('web', 'web-a');
@@ -300,7 +300,7 @@ test('an instance that ends and is not ready keeps its users as long as it answe
 });
 
 soak(
-  'endpoints that vanish without having ended are kept for a while, and come back to their users',
+  'endpoints that disappear without terminating are kept for a while, and come back with their users',
   async () => {
     const { router, leaving: stays } = await shopWithSessions();
     const clients = load(router, '/login');
@@ -324,14 +324,14 @@ soak(
   },
 );
 
-test('a new table waits for the endpoints of its owners as long as the one in force can be followed', async () => {
+test('a new table waits for its owners’ endpoints while the active one works', async () => {
   const leaving = await shop.instance('login', 'login-a');
   shop.own('login-a');
   const router = await shop.readyRouter(2);
   const epoch = async (): Promise<number | undefined> => (await router.state()).services['login']?.epoch;
   shop.own('login-a', 'login-b');
   const published = performance.now();
-  // Somebody new each time: who is pinned would not notice.
+  // Each request is from a new user, because one with a sticky session would not notice.
   for (let n = 0; performance.now() - published < 2 * OWNERS_AWAITED; n += 1) {
     const ask = { host: router.host, path: '/login', headers: { 'x-user': `newcomer-${n}` } };
     assert.deepEqual(await request(ask), { status: 200, body: 'login-a' });
@@ -349,7 +349,7 @@ test('a new table waits for the endpoints of its owners as long as the one in fo
   await eventually('an owner has gone: it is in force without one', async () => (await epoch()) === 3);
 });
 
-test('a router that starts is not ready before it knows the owners, unless they do not come', async () => {
+test('a starting router is not ready until it knows the owners, unless they never appear', async () => {
   await shop.instance('login', 'login-a');
   shop.own('login-a', 'login-b');
   const router = await shop.router(2);
@@ -364,7 +364,7 @@ test('a router that starts is not ready before it knows the owners, unless they 
   await (await shop.router(3)).untilReady();
 });
 
-soak('beside another that serves, a router that starts waits longer for the owners', async () => {
+soak('while another router is serving, a starting router waits longer for the owners', async () => {
   await shop.instance('login', 'login-a');
   shop.own('login-a');
   await shop.readyRouter(2);
@@ -379,7 +379,7 @@ soak('beside another that serves, a router that starts waits longer for the owne
   await eventually('it is ready', () => router.isReady());
 });
 
-test('who has kept a connection to the worker before reaches instances that have come since', async () => {
+test('a keep-alive client of the previous worker reaches instances that were added since', async () => {
   const leaving = await shop.instance('web', 'web-a');
   const router = await shop.readyRouter(2);
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });

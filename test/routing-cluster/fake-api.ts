@@ -1,4 +1,4 @@
-/** Watches of a Kubernetes API that is a map in this process: tests say what there is. */
+/** Watches on a fake Kubernetes API, which is a map that the tests fill. */
 import type { KubeObject } from '../../src/kube/kube-object.ts';
 import type { EndpointSlice } from '../../src/daemon/router/endpoint-slices.ts';
 import type { WatchChoice, Watched, WatchObjects } from '../../src/daemon/router/router-source.ts';
@@ -17,9 +17,11 @@ interface Watcher {
   hasSynced: boolean;
 }
 
-/** What one router is told. Routers that are told at different times have one each, with a common source. */
+/**
+ * One router's view of the API. Routers that are updated at different times each have their own, with shared objects.
+ */
 export class FakeApi {
-  /** Give them to another one, and it shows the same. */
+  /** Another `FakeApi` that is given these shows the same objects. */
   readonly objects: Map<string, KubeObject>;
   readonly #watchers = new Set<Watcher>();
   #away = false;
@@ -28,7 +30,7 @@ export class FakeApi {
     this.objects = objects;
   }
 
-  /** While it is away nobody hears anything; afterwards everybody hears of what has changed. */
+  /** While the API is away, watches get no events. Afterwards they get all changes. */
   set away(isAway: boolean) {
     this.#away = isAway;
     this.tell();
@@ -123,7 +125,7 @@ export interface Pod {
   readonly terminating?: boolean;
 }
 
-/** The slice of one pod behind a Service, as Kubernetes would write it. */
+/** Returns the EndpointSlice of one pod behind a Service, as Kubernetes would write it. */
 export function slice(service: string, pod: Pod): EndpointSlice {
   const { name, host = '127.0.0.1', port, ready = true, terminating = false } = pod;
   return {

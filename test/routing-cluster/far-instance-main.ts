@@ -1,6 +1,6 @@
 /**
- * The process of an instance on a machine of its own. `/login/hold` is answered when SIGUSR2 comes; a connection that
- * is upgraded gives back what it is sent.
+ * The process of an instance on a simulated node. `/login/hold` responds on SIGUSR2, and an upgraded connection echoes
+ * its input.
  */
 import { createServer, type ServerResponse } from 'node:http';
 

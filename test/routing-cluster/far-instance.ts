@@ -1,11 +1,11 @@
-/** An instance on a machine of its own, a network namespace with a cable, which can die without a word. */
+/** An instance on a simulated node, which is a network namespace whose link can fail silently. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 const MAIN = fileURLToPath(new URL('far-instance-main.ts', import.meta.url));
-/** Addresses for tests of network devices, RFC 2544. */
+/** The address range for benchmarking network devices (RFC 2544). */
 const NETWORK = `198.18.${process.pid % 250}`;
 const run = promisify(execFile);
 const ip = async (...args: string[]): Promise<void> => void (await run('ip', args));
@@ -18,7 +18,7 @@ export class FarInstance {
   readonly #space: string;
   #process: ChildProcess | undefined;
 
-  /** @param number of the machine, 0 to 60: no two in one test */
+  /** @param number the node's number, from 0 to 60 and unique within a test */
   constructor(name: string, number: number) {
     this.name = name;
     this.#space = `hf${process.pid}-${number}`;
@@ -45,7 +45,7 @@ export class FarInstance {
     this.#process?.kill(signal);
   }
 
-  /** From now on nothing comes from there, as after a power cut. */
+  /** Makes the node stop responding, as after a power cut. */
   async die(): Promise<void> {
     await ip('-n', this.#space, 'link', 'set', 'far', 'down');
   }

@@ -1,6 +1,6 @@
 /**
- * Users whose pins differ from the owner table, at full speed, while routers come, go and are killed: a HAProxy
- * takes requests before it has learned all pins, and sends nobody to another instance meanwhile.
+ * Users whose sticky sessions differ from the owner table, at full load, while routers are added, removed and killed.
+ * HAProxy accepts requests before it has synced its stick tables, and must not misroute any in that time.
  */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
@@ -25,7 +25,7 @@ const KEPT = names('kept');
 const RECONNECTING = names('reconnecting');
 const USERS = [...KEPT, ...RECONNECTING];
 
-/** Two routers that have everybody pinned to `login-a` while the table names `login-b`. */
+/** Returns two routers on which all users stick to `login-a` while the table names `login-b`. */
 async function movedRouters(): Promise<[ClusterRouter, ClusterRouter]> {
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
@@ -56,7 +56,7 @@ async function goesOn(loads: readonly KeepAliveLoad[]): Promise<void> {
   await eventually('load goes on', () => loads.every((load, n) => load.answered > (answered[n] ?? 0) + 20));
 }
 
-/** Ends the load. Every answer came from where the session is. */
+/** Stops the load, and asserts that every response came from the session's instance. */
 async function neverMoved(loads: readonly KeepAliveLoad[]): Promise<void> {
   for (const load of loads) await load.end();
   for (const { served } of loads)
@@ -65,7 +65,7 @@ async function neverMoved(loads: readonly KeepAliveLoad[]): Promise<void> {
 
 const failures = (loads: readonly KeepAliveLoad[]): string[] => loads.flatMap(({ failures }) => failures);
 
-test('a router comes and another one goes: no pinned user is sent to another instance', async () => {
+test('adding and removing routers sends no sticky user to another instance', async () => {
   const [one, two] = await movedRouters();
   const loads = loadOn(one);
   await goesOn(loads);
@@ -80,7 +80,7 @@ test('a router comes and another one goes: no pinned user is sent to another ins
   assert.deepEqual(failures([...loads, ...others]), []);
 });
 
-test('a HAProxy that is killed and started again sends no pinned user to another instance', async () => {
+test('killing and restarting HAProxy sends no sticky user to another instance', async () => {
   const [one] = await movedRouters();
   const loads = loadOn(one);
   await goesOn(loads);

@@ -23,7 +23,7 @@ async function served(router: ClusterRouter, users = USERS): Promise<string[]> {
   return Promise.all(users.map(async (user) => (await login(router, user)).body));
 }
 
-/** The router hears that the instance ends, and then that it has gone. */
+/** Shows the router that the instance is terminating, and then that it is gone. */
 async function ends(router: ClusterRouter, instance: TestInstance): Promise<void> {
   shop.show('login', instance, { terminating: true });
   await eventually('that is seen', async () => {
@@ -33,7 +33,7 @@ async function ends(router: ClusterRouter, instance: TestInstance): Promise<void
   shop.gone('login', instance.name);
 }
 
-/** Waits until a router knows who is pinned where. */
+/** Waits until a router has the users' sticky sessions. */
 async function knowsPins(router: ClusterRouter, users = USERS): Promise<void> {
   await eventually(`${router.name} knows the pins`, async () => {
     for (const user of users) if ((await router.router.pinOf('login', user)) === undefined) return false;
@@ -41,7 +41,7 @@ async function knowsPins(router: ClusterRouter, users = USERS): Promise<void> {
   });
 }
 
-test('a user pinned at one router is at the same instance through the other, whatever the table says', async () => {
+test('a sticky session from one router applies on the other, whatever the table says', async () => {
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -79,7 +79,7 @@ test('a session that ends through one router has ended at the other, and at one 
   await eventually('the other one hears of it', async () => (await held(two)) === 1);
   const three = await shop.readyRouter(4);
   for (const router of [three, two, one]) {
-    // Whoever hears of a new router is reloaded, and asked for the pins a moment later.
+    // A router reloads when it sees a new peer, and is asked for a sync a moment later.
     await eventually(
       `${router.name} knows the other one`,
       async () => (await router.router.pinOf('login', 'bob')) === 'login-a',
@@ -88,7 +88,7 @@ test('a session that ends through one router has ended at the other, and at one 
   }
 });
 
-test('a router that starts has learned all pins when it is ready, and one that starts again as well', async () => {
+test('a router has synced all sticky sessions by the time it is ready, also after a restart', async () => {
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -103,7 +103,7 @@ test('a router that starts has learned all pins when it is ready, and one that s
   assert.deepEqual(new Set(await served(again)), new Set(['login-a']));
 });
 
-test('a HAProxy that is killed is started again, with the pins of the other routers', async () => {
+test('a killed HAProxy is restarted with its peers’ sticky sessions', async () => {
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -119,7 +119,7 @@ test('a HAProxy that is killed is started again, with the pins of the other rout
   assert.deepEqual(new Set(await served(one)), new Set(['login-a']));
 });
 
-test('pins to an instance that has gone are freed at every router, also when one hears of it late', async () => {
+test('sticky sessions on a removed instance are cleared on every router, even if one learns of it late', async () => {
   const gone = await shop.instance('login', 'login-a');
   const stays = await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -146,7 +146,7 @@ test('pins to an instance that has gone are freed at every router, also when one
   }
 });
 
-test('a pin that a router has cleared and is taught again does not count, and is cleared again', async () => {
+test('a cleared entry that a peer replicates back is ignored and cleared again', async () => {
   const gone = await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   shop.own('login-a');
@@ -173,7 +173,7 @@ test('a pin that a router has cleared and is taught again does not count, and is
   });
 });
 
-test('a table older than the one in force is not applied, also after HAProxy was killed', async () => {
+test('a table older than the active one is not applied, even after HAProxy was killed', async () => {
   await shop.instance('login', 'login-a');
   await shop.instance('login', 'login-b');
   const first = shop.own('login-a');

@@ -1,4 +1,4 @@
-/** Requests to a router, at its own address or at the Service's. */
+/** Requests to a router, at its own address or the Service's. */
 import { Agent, request as httpRequest, type OutgoingHttpHeaders } from 'node:http';
 import { think } from '../support/think.ts';
 
@@ -29,14 +29,14 @@ export function request({ host, port = 8080, path = '/', headers = {}, agent }: 
 }
 
 export interface LoadAsk extends Omit<Ask, 'agent' | 'headers'> {
-  /** Each request has a connection of its own. */
+  /** Whether each request uses a new connection. */
   readonly reconnects?: boolean;
 }
 
-/** Clients who ask one thing after the other, usually over kept connections, until they are ended. */
+/** Clients that send sequential requests until they are stopped, by default over keep-alive connections. */
 export class KeepAliveLoad {
   readonly failures: string[] = [];
-  /** Who has answered each client, in order, repetitions left out. */
+  /** The instances that served each client, in order and without repeats. */
   readonly served = new Map<string, string[]>();
   answered = 0;
   readonly #ask: LoadAsk;

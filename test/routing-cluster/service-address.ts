@@ -1,10 +1,10 @@
-/** The address of a Service: connections go to one of the routers it knows, as kube-proxy would send them. */
+/** A Service's address, which forwards each connection to one of its routers as kube-proxy would. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { HOST } from '../support/haproxy.ts';
 
 export class ServiceAddress {
-  /** Addresses of the routers that new connections go to, in turns. */
+  /** The routers that new connections go to, round-robin. */
   routers: readonly string[];
   port = 0;
   #turn = 0;
@@ -13,7 +13,7 @@ export class ServiceAddress {
 
   readonly #target: number;
 
-  /** @param target the port of the routers */
+  /** @param target the routers' port */
   constructor(routers: readonly string[], target = 8080) {
     this.routers = routers;
     this.#target = target;

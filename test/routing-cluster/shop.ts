@@ -1,4 +1,4 @@
-/** An application for the tests: `login` keeps sessions, `web` does not; two routers may serve it. */
+/** A test application with the stateful service `login` and the stateless service `web`, for up to two routers. */
 import { TestInstance } from '../support/haproxy.ts';
 import type { PublishedStructure } from '../../src/routing/router/published-structure.ts';
 import { alike } from '../../src/routing/tables/member.ts';
@@ -33,7 +33,7 @@ export class Shop {
     this.api.set(structureMap(STRUCTURE));
   }
 
-  /** How long an unused session lives; ms. Set it before routers start. */
+  /** How long an idle session lives, in ms. Set it before routers start. */
   set idleMs(idleMs: number) {
     const backends = STRUCTURE.backends.map((backend) =>
       backend.stateful === undefined ? backend : { ...backend, stateful: { ...backend.stateful, idleMs } },
@@ -41,12 +41,12 @@ export class Shop {
     this.api.set(structureMap({ ...STRUCTURE, backends }));
   }
 
-  /** Users are to come by HTTPS, with the certificate of this Secret. */
+  /** Turns on HTTPS with this Secret's certificate. */
   secure(secret: string): void {
     this.api.set(structureMap({ ...STRUCTURE, generation: `g-${secret}`, tls: { secret } }));
   }
 
-  /** Starts an instance and shows it to the routers. */
+  /** Starts an instance and publishes its endpoint. */
   async instance(service: string, name: string, about: Partial<Pod> = {}): Promise<TestInstance> {
     const instance = await new TestInstance(name).start();
     this.#resources.defer(() => instance.crash());
@@ -58,7 +58,7 @@ export class Shop {
     this.api.set(slice(service, { name, port, ...about }));
   }
 
-  /** The pod has vanished from what Kubernetes tells. */
+  /** Removes the pod's endpoint. */
   gone(service: string, name: string): void {
     this.api.remove('EndpointSlice', `${service}-${name}`);
   }
@@ -74,7 +74,7 @@ export class Shop {
     this.api.set(ownersMap(table));
   }
 
-  /** A router at the N-th address, which the others see at once. */
+  /** Starts a router at the nth address, which its peers see immediately. */
   async router(n: number, about: Partial<RouterAt> = {}): Promise<ClusterRouter> {
     const at = { name: `router-${n}`, host: loopback(n), api: this.api, ...about };
     this.api.set(slice('routers', { name: at.name, host: at.host, ready: false }));
@@ -83,7 +83,7 @@ export class Shop {
     return router;
   }
 
-  /** A router that is ready, as the others see too. */
+  /** Starts a router and waits until it is ready, which its peers then see. */
   async readyRouter(n: number, about: Partial<RouterAt> = {}): Promise<ClusterRouter> {
     const router = await (await this.router(n, about)).untilReady();
     this.api.set(slice('routers', { name: router.name, host: router.host }));

@@ -1,4 +1,4 @@
-/** HTTPS at the routers of a cluster: the Secret with the certificate, and routers that end under clients of HTTP/2. */
+/** HTTPS on Kubernetes routers: the certificate's Secret, and routers that terminate under HTTP/2 clients. */
 import assert from 'node:assert/strict';
 import type { ServerResponse } from 'node:http';
 import { afterEach, beforeEach, test } from 'node:test';
@@ -14,7 +14,7 @@ import { soak } from '../support/soak.ts';
 
 const SECRET = 'shop-tls';
 const HTTPS = 8443;
-/** How long HAProxy goes on after it was told to stop; ms. */
+/** How long HAProxy keeps running after it is told to stop, in ms. */
 const STOPPED_AFTER = 4_000;
 
 let shop = new Shop();
@@ -47,7 +47,7 @@ test('a router without its Secret says so, and is ready as soon as it is there',
   assert.equal(await shownCertificate(router.host, HTTPS), 'first');
 });
 
-test('a changed Secret is in force without a reload; one that cannot be used, or is gone, changes nothing', async () => {
+test('a changed Secret takes effect without a reload, and an unusable or deleted one changes nothing', async () => {
   await secureShop();
   const router = await shop.readyRouter(2);
   const worker = await router.worker();
@@ -68,7 +68,7 @@ test('a changed Secret is in force without a reload; one that cannot be used, or
   assert.equal(await router.worker(), worker);
 });
 
-test('another Secret takes the place of the one before once it has a certificate', async () => {
+test('a different Secret replaces the previous one once it has a certificate', async () => {
   await secureShop();
   const router = await shop.readyRouter(2);
   shop.secure('other-tls');
@@ -78,7 +78,7 @@ test('another Secret takes the place of the one before once it has a certificate
   await eventually('it is shown', async () => (await shownCertificate(router.host, HTTPS)) === 'other');
 });
 
-soak('routers are rolled under clients of HTTP/2 without a failed request', async () => {
+soak('routers are rolled under HTTP/2 clients without a failed request', async () => {
   await secureShop();
   const old = [await shop.readyRouter(2, { grace: '0.5s' }), await shop.readyRouter(3, { grace: '0.5s' })];
   const address = await new ServiceAddress(
@@ -105,7 +105,7 @@ soak('routers are rolled under clients of HTTP/2 without a failed request', asyn
   assert.ok(load.clients.every(({ connections }) => connections > 1));
 });
 
-test('a router that ends waits for a request of HTTP/2, and not for a client without one', async () => {
+test('a terminating router waits for an HTTP/2 request, but not for an idle HTTP/2 client', async () => {
   await secureShop();
   const held = Promise.withResolvers<ServerResponse>();
   const slow = await shop.instance('web', 'web-a');

@@ -1,4 +1,4 @@
-/** The incarnations that own a slot and its copy. */
+/** Returns the run ids of a slot's owner and backup owner. */
 import type { CopiedTable } from '../../src/routing/hand-over/copied-table.ts';
 import { NOBODY } from '../../src/routing/owner-table.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Instances that do not do what they should, behind a real HAProxy: their own users wait or are told to come again; nobody
- * else notices, and nobody is sent to an instance that has not their session.
+ * Misbehaving instances behind a real HAProxy. Their own users wait or are told to retry, no other user notices, and no
+ * user is sent to an instance without their session.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -22,12 +22,12 @@ afterEach(async () => {
 interface Scene {
   readonly router: TestRouter;
   readonly bad: TestInstance;
-  /** Somebody whose instance is the bad one, and those whose is the other. */
+  /** A user of the bad instance, and the users of the good one. */
   readonly user: string;
   readonly others: readonly string[];
 }
 
-/** @param patience how long a check waits for an answer; 10 s in truth */
+/** @param patience the health check timeout, which is 10 s in production */
 async function scene(patience = '10s'): Promise<Scene> {
   const bad = await new TestInstance('login-1').start();
   const good = await new TestInstance('login-2').start();
@@ -62,7 +62,7 @@ async function isUp({ router }: TestRouter, isSo: boolean): Promise<void> {
   });
 }
 
-/** The others ask all the while; whatever else happens, all of their requests are answered by their instance. */
+/** Keeps the other users active during `meanwhile`, and asserts that their own instance serves all their requests. */
 async function unnoticed({ router, others }: Scene, meanwhile: () => Promise<void>): Promise<void> {
   const load = new Load(router.port, others);
   try {
@@ -77,7 +77,7 @@ async function unnoticed({ router, others }: Scene, meanwhile: () => Promise<voi
   assert.deepEqual(new Set([...load.served.values()].flat()), new Set(['login-2']));
 }
 
-test('an instance that is not ready for a while: its users get 503, what it has taken is answered, and then it has them again', async () => {
+test('a briefly unready instance finishes its requests, its users get 503, and then it gets them back', async () => {
   const here = await scene();
   const { router, bad, user } = here;
   const held: ServerResponse[] = [];
@@ -99,7 +99,7 @@ test('an instance that is not ready for a while: its users get 503, what it has 
   });
 });
 
-test('an instance that accepts and never answers: its users are told to come again, once that is noticed', async () => {
+test('the users of an instance that accepts but never responds are told to retry, once that is detected', async () => {
   const here = await scene('500ms');
   const { router, bad, user } = here;
   await unnoticed(here, async () => {
@@ -127,7 +127,7 @@ test('an instance that accepts and never answers: its users are told to come aga
   });
 });
 
-test('an instance that answers slowly keeps its users, who wait; nobody waits for them', async () => {
+test('a slow instance keeps its users, and no other user waits for them', async () => {
   const here = await scene();
   const { router, bad, user } = here;
   const held: ServerResponse[] = [];
@@ -138,7 +138,7 @@ test('an instance that answers slowly keeps its users, who wait; nobody waits fo
   for (const answer of await Promise.all(slow)) assert.deepEqual([answer.status, answer.body], [200, 'slow']);
 });
 
-test('an instance that restarts between two checks serves its users anew, without anybody being sent elsewhere', async () => {
+test('an instance that restarts between two checks serves its users again, and none is sent elsewhere', async () => {
   const here = await scene();
   const { router, bad, user } = here;
   await unnoticed(here, async () => {
@@ -155,7 +155,7 @@ test('an instance that restarts between two checks serves its users anew, withou
   });
 });
 
-test('an instance that breaks off its answer fails that request alone, which is not sent again', async () => {
+test('a truncated response fails only that request, which is not retried', async () => {
   const here = await scene();
   const { router, bad, user } = here;
   let asked = 0;
@@ -170,14 +170,14 @@ test('an instance that breaks off its answer fails that request alone, which is 
   });
 });
 
-test('an instance that closes a connection in the moment in which it is asked: whoever reads is answered', async () => {
+test('a read-only request succeeds when the instance closes the connection just as it is sent', async () => {
   const here = await scene();
   const { router, bad, user } = here;
   const { port } = bad;
   await bad.crash();
   let closed = 0;
   const asked = new WeakMap<Socket, number>();
-  // As a server does that has waited for long enough: the request is there, but it has not looked.
+  // This mimics a server that closes an idle connection after the request has arrived but before reading it.
   const server = createHttpServer((request, response) => {
     const before = asked.get(request.socket) ?? 0;
     asked.set(request.socket, before + 1);

@@ -55,7 +55,7 @@ async function running(): Promise<{ router: TestRouter; one: TestInstance; layou
   return { router, one, layout };
 }
 
-test('an older table is refused, the one in force is left alone', async () => {
+test('an older table is rejected, and the active one is left alone', async () => {
   const { router } = await running();
   const first = table(['login-1']);
   const second = table(['login-1', 'login-2'], first);
@@ -79,7 +79,7 @@ test('a publisher that was overtaken between preparing and committing is refused
   assert.equal(await router.router.epoch('login'), 2);
 });
 
-test('a publication that was left half done does not show in the next one', async () => {
+test('an unfinished publication does not show in the next one', async () => {
   const { router } = await running();
   await router.runtime.ask('prepare map login.map');
   await router.runtime.tell('add map @1 login.map <<\n255.255.255.255 9\n0.0.0.0 login-9\n');
@@ -88,7 +88,7 @@ test('a publication that was left half done does not show in the next one', asyn
   assert.doesNotMatch(await router.runtime.ask('show map @2 login.map'), /login-9/);
 });
 
-test('removing a server waits for its requests, and cuts them when the time is over', async () => {
+test('removing a server waits for its requests, and aborts them when the time is over', async () => {
   const { router, one } = await running();
   one.answer = () => {};
   const stuck = askAs(router.port, 'alice').catch(String);
@@ -116,7 +116,7 @@ test('adding a server again changes nothing, and its name with another id is ref
   await assert.rejects(router.router.addServer('login', { ...added, id: 3 }), /with the id 2 instead of 3/);
 });
 
-test('what HAProxy refuses and an absent HAProxy are different errors', async () => {
+test('a rejected command and an absent HAProxy are different errors', async () => {
   const { router } = await running();
   await assert.rejects(router.router.drainServer('login', 'login-7'), CommandRefused);
   await assert.rejects(
@@ -127,7 +127,7 @@ test('what HAProxy refuses and an absent HAProxy are different errors', async ()
   await assert.rejects(router.router.observe(), RouterUnreachable);
 });
 
-test('an answer that breaks off, and none at all, are seen', async () => {
+test('a truncated reply and a missing one are detected', async () => {
   const path = join(await folder(), 'broken.sock');
   const answers = ['half an ans', ''];
   const server = createServer((socket) => void socket.end(answers.shift() ?? '')).listen(path);
@@ -138,7 +138,7 @@ test('an answer that breaks off, and none at all, are seen', async () => {
   await assert.rejects(socket.ask('show info'), RouterUnreachable);
 });
 
-test('a command can be called off', async () => {
+test('a command can be aborted', async () => {
   const path = join(await folder(), 'silent.sock');
   const server = createServer(() => {}).listen(path);
   await once(server, 'listening');
@@ -150,7 +150,7 @@ test('a command can be called off', async () => {
   await assert.rejects(asked, reason);
 });
 
-test('a valid configuration passes the check, a bad one fails with the words of HAProxy', async () => {
+test('a valid configuration passes the check, and an invalid one fails with HAProxy’s message', async () => {
   const { router } = await running();
   const binary = await haproxyBinary();
   await checkConfig(router.configFile, binary);
@@ -163,7 +163,7 @@ test('a valid configuration passes the check, a bad one fails with the words of 
   });
 });
 
-test('a HAProxy without Lua is told in one sentence', async () => {
+test('an HAProxy without Lua is reported in one sentence', async () => {
   const place = await folder();
   const program = join(place, 'haproxy');
   const complaint = `[ALERT]    (1) : config : parsing [haproxy.cfg:9] : unknown keyword 'lua-load' in 'global' section`;
@@ -175,7 +175,7 @@ test('a HAProxy without Lua is told in one sentence', async () => {
   });
 });
 
-test('a missing HAProxy is told with how to get it', async () => {
+test('a missing HAProxy is reported with how to install it', async () => {
   const file = join(await folder(), 'haproxy.cfg');
   await writeFile(file, '');
   await assert.rejects(checkConfig(file, '/nonexistent/haproxy'), (error) => {

@@ -1,4 +1,4 @@
-/** A session that ends by the service's own answer: its user is a new one from the next request on. */
+/** Sessions that the service ends with its response. The user counts as new from the next request on. */
 import assert from 'node:assert/strict';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { afterEach, test } from 'node:test';
@@ -23,7 +23,7 @@ const COOKIE: UserKey = { kind: 'cookie', name: 'my.sid', assign: false };
 
 type Answering = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Two instances that answer with their name, and with the headers that the request's `x-answer` has as JSON. */
+/** Two instances that respond with their name, and with the headers that the request gives as JSON in `x-answer`. */
 class Login {
   readonly router: TestRouter;
   readonly instances: readonly TestInstance[];
@@ -57,7 +57,7 @@ class Login {
     return login;
   }
 
-  /** The table names `login-2` from now on. */
+  /** Makes `login-2` the owner. */
   async move(): Promise<void> {
     await this.router.router.publishTable(moved);
   }
@@ -69,7 +69,7 @@ class Login {
     await eventually('the pins are known', () => this.router.router.pinsSurviveReload());
   }
 
-  /** @param headers of the answer */
+  /** @param headers the response headers */
   ask(user: string, headers: Readonly<Record<string, string | readonly string[]>> = {}): Promise<Answer> {
     const named = this.#key.kind === 'cookie' ? { cookie: `${this.#key.name}=${user}` } : { 'x-user': user };
     return ask(this.router.port, { headers: { ...named, 'x-answer': JSON.stringify(headers) } });
@@ -90,7 +90,7 @@ function answering(name: string): Answering {
 
 const ENDED = { 'Holdfast-Session': 'ended' };
 
-test('who has logged out follows the table, holds nobody back, and is pinned again after the next login', async () => {
+test('a logged-out user follows the table, delays no drain, and is sticky again after the next login', async () => {
   const login = await Login.start(HEADER);
   const { router } = login.router;
   for (const user of ['ann', 'bob']) assert.equal((await login.ask(user)).body, 'login-1');
@@ -107,13 +107,13 @@ test('who has logged out follows the table, holds nobody back, and is pinned aga
   assert.equal(await router.pinOf('login', 'ann'), 'login-2');
 });
 
-test('an answer that ends a session makes no pin', async () => {
+test('a response that ends a session creates no sticky session', async () => {
   const login = await Login.start(HEADER);
   assert.equal((await login.ask('ann', ENDED)).body, 'login-1');
   assert.deepEqual(await login.pins(), [0, 0]);
 });
 
-test('requests that are under way when the session ends do not bring its pin back', async () => {
+test('requests in flight when a session ends do not revive it', async () => {
   const login = await Login.start(HEADER);
   await login.ask('ann');
   await login.move();
@@ -131,7 +131,7 @@ test('requests that are under way when the session ends do not bring its pin bac
   assert.equal((await login.ask('ann')).body, 'login-2');
 });
 
-test('who has logged out gets 503 like a new user when the owner is away', async () => {
+test('a logged-out user gets 503 like a new user when the owner is down', async () => {
   const login = await Login.start(HEADER);
   await login.ask('ann');
   await login.move();
@@ -144,7 +144,7 @@ test('who has logged out gets 503 like a new user when the owner is away', async
   assert.equal((await login.ask('ann')).status, 503);
 });
 
-test('that a session has ended is known after a reload', async () => {
+test('an ended session stays ended after a reload', async () => {
   const login = await Login.start(HEADER);
   for (const user of ['ann', 'bob']) await login.ask(user);
   await login.move();
@@ -155,7 +155,7 @@ test('that a session has ended is known after a reload', async () => {
   assert.equal((await login.ask('bob')).body, 'login-1');
 });
 
-test('a service that deletes the cookie that names the user ends the session, and no other cookie does', async () => {
+test('deleting the key cookie ends the session, and deleting another cookie does not', async () => {
   const login = await Login.start(COOKIE);
   const goes = [
     'my.sid=; Path=/; Max-Age=0',
@@ -191,13 +191,13 @@ test('a cookie that a service sets is sticky however its value is written', asyn
   assert.equal((await login.ask('x')).body, 'login-2');
 });
 
-test('a service that sets the cookie that names the user keeps her, whoever owns the new key', async () => {
+test('a service that sets the key cookie keeps the user, whoever owns the new key', async () => {
   const login = await Login.start(COOKIE);
   await login.ask('before', { 'set-cookie': ['other=x', 'my.sid=after%20login; Path=/; HttpOnly'] });
   await login.move();
   assert.equal((await login.ask('after%20login')).body, 'login-1');
   assert.equal((await login.ask('somebody')).body, 'login-2');
-  // A cookie that is deleted names nobody.
+  // A deleted cookie identifies no user.
   await login.ask('after%20login', { 'set-cookie': 'my.sid=gone; Max-Age=0' });
   assert.equal((await login.ask('gone')).body, 'login-2');
 });

@@ -1,4 +1,4 @@
-/** A real HAProxy makes one user of a browser's parallel first requests, and says why it refuses a key. */
+/** A real HAProxy treats a browser's parallel first requests as one user, and explains why it rejects a key. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { UserKey } from '../../src/app/model.ts';
@@ -18,7 +18,7 @@ const KEYS: Readonly<Record<string, UserKey | undefined>> = {
 const resources = new AsyncDisposableStack();
 let port = 0;
 
-/** The instance answers with the cookies that it got, and with the headers that `x-answer` has as JSON. */
+/** The instance responds with the cookies that it received, and with the headers given as JSON in `x-answer`. */
 before(async () => {
   const instance = await new TestInstance('one').start();
   resources.defer(() => instance.crash());
@@ -67,7 +67,7 @@ test("the parallel first requests of a page are one user, and the next browser's
   assert.equal(users.size, 2);
 });
 
-test('a reservation replaces no session, and is believed only in the form that the router writes', async () => {
+test('a reservation replaces no session, and is only trusted in the form that the router writes', async () => {
   const reserved = pairOf(cookiesOf(await ask(port, { path: '/page' }))[0]);
   const cookie = `${reserved}; sid=ann`;
   const known = await ask(port, { path: '/live', headers: { cookie } });

@@ -52,16 +52,16 @@ async function assertSame(key: string): Promise<void> {
   assert.equal(body, `${slotOf(key)} ${pinKey(key)}`, JSON.stringify(key));
 }
 
-test('HAProxy computes the same slot and pin for keys of every length', async () => {
+test('HAProxy computes the same slot and stick-table key for keys of every length', async () => {
   for (let length = 1; length <= 130; length += 1) {
     await assertSame(Array.from({ length }, (_, at) => String.fromCodePoint(97 + (at % 26))).join(''));
   }
   await assertSame('long '.repeat(1_600).trim());
 });
 
-test('HAProxy computes the same slot and pin for an empty key', () => assertSame(''));
+test('HAProxy computes the same slot and stick-table key for an empty key', () => assertSame(''));
 
-test('HAProxy computes the same slot and pin for keys beyond ASCII and with punctuation', async () => {
+test('HAProxy computes the same slot and stick-table key for non-ASCII keys and punctuation', async () => {
   const keys = [
     'zoë',
     'Ærøskøbing',
@@ -79,6 +79,6 @@ test('HAProxy computes the same slot and pin for keys beyond ASCII and with punc
   for (const key of keys) await assertSame(key);
 });
 
-test('HAProxy computes the same slot and pin for five hundred users', async () => {
+test('HAProxy computes the same slot and stick-table key for five hundred users', async () => {
   for (let user = 0; user < 500; user += 1) await assertSame(`user-${user * 7_919}@example.org`);
 });

@@ -1,6 +1,6 @@
 /**
- * What names a user is told twice, to HAProxy and to Node. Here a real HAProxy finds the key of each request,
- * passes both on, and the instance behind it finds the key for itself.
+ * The user key is parsed twice, by HAProxy and by Node.js. Here a real HAProxy extracts the key of each request and
+ * forwards both, and the instance extracts the key again itself.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -36,7 +36,7 @@ const kinds = Object.keys(KEYS) as Kind[];
 const ports = new Map<string, number>();
 const resources = new AsyncDisposableStack();
 
-/** What router and instance found, as digest and slot; '' for none. */
+/** The digest and slot that the router and the instance found, or '' for none. */
 interface Seen {
   readonly router: string;
   readonly instance: string;
@@ -107,7 +107,7 @@ before(async () => {
 
 after(() => resources.disposeAsync());
 
-/** Sends bytes as they are; undefined when HAProxy or Node would not have them at all. */
+/** Sends raw bytes. Returns undefined if HAProxy or Node.js rejects them outright. */
 async function look(kind: Kind, target: string, headers: readonly string[]): Promise<Seen | undefined> {
   const lines = [`GET ${target} HTTP/1.1`, 'Host: a', 'Connection: close', ...headers, '', ''];
   const socket = connect(ports.get(kind) ?? 0, HOST);
@@ -137,7 +137,7 @@ interface Odd {
   readonly headers: readonly string[];
 }
 
-/** Texts of the pieces, which `|` parts, behind one of the beginnings. */
+/** Generates texts from one of the beginnings and any of the pieces, which are separated by `|`. */
 const text = (beginnings: string, pieces: string): fc.Arbitrary<string> =>
   fc
     .tuple(

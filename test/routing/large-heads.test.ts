@@ -7,7 +7,7 @@ import { HOST, TestRouter } from '../support/haproxy.ts';
 
 const cookies = (bytes: number): string => `a=${'x'.repeat(bytes)}`;
 
-test('heads of 32 KB pass, larger ones are refused, and the limit of an answer is named', async (t) => {
+test('32 KB of headers pass, more is rejected, and the limit for a response is named', async (t) => {
   const app = createServer({ maxHeaderSize: 2 ** 17 }, (request, response) => {
     const size = Number(request.url?.slice(1));
     response.setHeader('set-cookie', cookies(size)).end(String(request.headers.cookie?.length));

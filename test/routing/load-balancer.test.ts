@@ -1,4 +1,4 @@
-/** A load balancer or proxy before the router: its questions, its connections, and what it says of the user. */
+/** A load balancer or proxy in front of the router: its health checks, its connections, and its forwarding headers. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { END_COMMAND } from '../../src/routing/router/config/router-end.ts';
@@ -11,7 +11,7 @@ afterEach(async () => {
   resources = new AsyncDisposableStack();
 });
 
-/** One service whose instance answers with the headers that it got. */
+/** Starts one service whose instance responds with the headers that it received. */
 async function running(layout: Partial<Layout>, change?: ConfigChange): Promise<TestRouter> {
   const instance = await new TestInstance('web-1').start();
   resources.defer(() => instance.crash());
@@ -26,7 +26,7 @@ async function running(layout: Partial<Layout>, change?: ConfigChange): Promise<
   return router;
 }
 
-test('the router answers for itself, also without a service at /, and says when it ends', async () => {
+test('the router serves its own readiness path, even without a service at /, and reports its shutdown', async () => {
   const router = await running({});
   const status = async (path: string): Promise<number> =>
     (await fetch(`http://${HOST}:${router.port}${path}`)).status;
@@ -43,26 +43,26 @@ async function told(router: TestRouter, headers: Record<string, string>): Promis
 
 const SAID = { 'x-forwarded-for': '6.6.6.6, 203.0.113.7, 10.1.2.3', 'x-forwarded-proto': 'https' };
 
-test('of trusted proxies the one address is taken that none of them has', async () => {
+test('behind trusted proxies the client is the last untrusted address', async () => {
   const router = await running({ trustedProxies: ['127.0.0.0/8', '10.0.0.0/8', 'fd00::/8'] });
   assert.deepEqual(await told(router, SAID), ['203.0.113.7', 'https']);
   assert.deepEqual(await told(router, { 'x-forwarded-for': '2001:db8::7' }), ['2001:db8::7', 'http']);
   assert.deepEqual(await told(router, {}), [HOST, 'http']);
 });
 
-test('who is no trusted proxy is not believed', async () => {
+test('the headers of an untrusted client are not believed', async () => {
   for (const trustedProxies of [['10.0.0.0/8'], []]) {
     const router = await running({ trustedProxies });
     assert.deepEqual(await told(router, SAID), [HOST, 'http']);
   }
 });
 
-test('without trusted proxies the caller is added to what it says', async () => {
+test('without trusted proxies the peer’s address is appended to the header', async () => {
   const router = await running({});
   assert.deepEqual(await told(router, SAID), [`${SAID['x-forwarded-for']}, ${HOST}`, 'https']);
 });
 
-test('who comes by IPv4 to a router that also has IPv6 is told as such', async () => {
+test('an IPv4 client of a dual-stack router is reported with its IPv4 address', async () => {
   for (const trustedProxies of [undefined, [], ['10.0.0.0/8'], ['127.0.0.1']]) {
     const change = (config: string): string => config.replace(/bind 127\.0\.0\.1:/, 'bind [::]:');
     const router = await running(trustedProxies === undefined ? {} : { trustedProxies }, change);
@@ -73,7 +73,7 @@ test('who comes by IPv4 to a router that also has IPv6 is told as such', async (
   }
 });
 
-test('with many connections each is closed with its answer, so that idle ones leave room', async () => {
+test('under many connections each is closed after its response, so that idle ones leave room', async () => {
   const connectionOf = async (router: TestRouter): Promise<string | null> =>
     (await fetch(`http://${HOST}:${router.port}/app`)).headers.get('connection');
   assert.notEqual(await connectionOf(await running({})), 'close');

@@ -1,4 +1,4 @@
-/** Clients of a router under test: single requests, and a load that goes on until it is ended. */
+/** Clients for a router under test: single requests, and a load that runs until it is stopped. */
 import { Agent, request as httpRequest } from 'node:http';
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http';
 import { HOST } from '../support/haproxy.ts';
@@ -10,11 +10,11 @@ export interface Answer {
   readonly body: string;
 }
 
-/** Header values are sent as UTF-8 bytes, which Node takes as one character a byte. */
+/** Header values are sent as UTF-8 bytes, which Node.js represents as one character for each byte. */
 export const asHeader = (key: string): string => Buffer.from(key, 'utf8').toString('latin1');
 
 export interface Ask {
-  /** By default this machine. */
+  /** The default is this machine. */
   readonly host?: string;
   readonly path?: string;
   readonly method?: string;
@@ -43,11 +43,11 @@ export function ask(
 export const askAs = (port: number, user: string, more: Ask = {}): Promise<Answer> =>
   ask(port, { ...more, headers: { 'x-user': asHeader(user), ...more.headers } });
 
-/** Users who ask one thing after the other, each for themselves, over kept connections or a new one each time. */
+/** Independent users that send sequential requests, over keep-alive connections or a new one each time. */
 export class Load {
-  /** Everything but a 200 answer. */
+  /** Every outcome other than a 200 response. */
   readonly failures: string[] = [];
-  /** Instances that have answered each user, in order, repetitions left out. */
+  /** The instances that served each user, in order and without repeats. */
   readonly served = new Map<string, string[]>();
   answered = 0;
   readonly #agent: Agent;

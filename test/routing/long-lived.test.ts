@@ -1,4 +1,4 @@
-/** Connections that last: what a reload, an added instance and a published table do to them, which is nothing. */
+/** Long-lived connections, which a reload, a new instance and a new table must not affect. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -58,7 +58,7 @@ async function running(pins: boolean): Promise<Place> {
   return { router, servers, owners, pins };
 }
 
-/** All that happens to a router in its life: an instance more, a table without the first one, a reload. */
+/** Makes every kind of change: it adds an instance, publishes a table without the first one, and reloads. */
 async function changeEverything({ router, servers, owners, pins }: Place): Promise<void> {
   const third = servers[2];
   assert.ok(third !== undefined);
@@ -71,17 +71,17 @@ async function changeEverything({ router, servers, owners, pins }: Place): Promi
   await router.reload('second');
 }
 
-/** A user whom `owner` owns. */
+/** Returns a user that `owner` owns. */
 function userOf(owners: OwnerTable, owner: string): string {
   const user = Array.from({ length: 50 }, (_, n) => `user-${n}`).find((u) => ownerOf(owners, u) === owner);
   assert.ok(user !== undefined);
   return user;
 }
 
-/** The connections that upgrade to an echo with the instance's name before it. */
+/** Makes upgraded connections echo their input, prefixed with the instance's name. */
 function echoOn(instance: TestInstance): void {
   instance.upgrade = (socket, { headers }) => {
-    // RFC 6455, 4.2.2; HAProxy looks whether it is there.
+    // HAProxy checks that this header is present (RFC 6455, 4.2.2).
     const key = `${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
     const accept = createHash('sha1').update(key).digest('base64');
     const head = ['HTTP/1.1 101 Switching Protocols', 'Connection: Upgrade', 'Upgrade: websocket'];
@@ -221,7 +221,7 @@ test("a WebSocket over HTTP/2, as browsers open it by HTTPS, is at the user's in
   assert.equal(await echoed(stream, 'two'), 'login-1:two');
 });
 
-test('an instance is told who asked, and over what', async () => {
+test('an instance is told the client’s address and protocol', async () => {
   const { router, servers } = await running(false);
   const seen: IncomingMessage['headers'][] = [];
   for (const server of servers)

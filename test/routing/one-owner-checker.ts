@@ -1,9 +1,9 @@
 /**
- * Checks the logs of all instances against the tables that were published: no request is run by an instance that does not
- * own its user while it runs, no two instances run requests of one user at the same time, and none is run twice.
+ * Checks the logs of all instances against the published tables. No request may run on an instance that does not own
+ * its user at the time, no two instances may run one user's requests concurrently, and no request may run twice.
  *
- * A table counts from when its publication began, and until whoever published the next one was told that it is in force
- * everywhere: in between each of the two may be followed. All times are ms of one clock.
+ * A table is valid from the start of its publication until the next one is confirmed active everywhere. In between,
+ * either may be followed. All times are in ms on one clock.
  */
 import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
 
@@ -11,7 +11,7 @@ import { ownerOf, type OwnerTable } from '../../src/routing/owner-table.ts';
 export interface Run {
   readonly instance: string;
   readonly user: string;
-  /** Names the request, wherever it is run. */
+  /** Identifies the request, wherever it runs. */
   readonly request: string;
   readonly began: number;
   readonly ended: number;
@@ -19,12 +19,15 @@ export interface Run {
 
 export interface Published {
   readonly table: OwnerTable;
-  /** When its publication began, and when it was in force at all routers. */
+  /** When its publication started, and when it was active on all routers. */
   readonly began: number;
   readonly inForce: number;
 }
 
-/** What was wrong, a sentence each. @param tables by epoch, the first one in force before all runs */
+/**
+ * Returns one sentence for each violation.
+ * @param tables in epoch order, with the first one active before all runs
+ */
 export function ownerConflicts(runs: readonly Run[], tables: readonly Published[]): string[] {
   const inOrder = runs.toSorted((a, b) => a.began - b.began);
   const byUser = [...Map.groupBy(inOrder, ({ user }) => user).values()];
@@ -42,7 +45,7 @@ function ownedThen({ instance, user, began, ended }: Run, tables: readonly Publi
   });
 }
 
-/** @param runs of one user, by when they began */
+/** @param runs the runs of one user, by start time */
 function overlaps(runs: readonly Run[]): string[] {
   const found: string[] = [];
   const last = new Map<string, Run>();

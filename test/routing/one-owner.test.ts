@@ -1,6 +1,6 @@
 /**
- * Users who go through two routers at once, while the owner table changes. With both routers told, no instance runs a
- * request of a user that it does not own. A router that misses a table is found out: that is the checker's negative control.
+ * Users who go through two routers at once while the owner table changes. If both routers are updated, no instance runs
+ * a request for a user that it does not own. As a negative control, a router that misses a table must be detected.
  */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
@@ -20,7 +20,7 @@ afterEach(async () => {
   resources = new AsyncDisposableStack();
 });
 
-/** Instances that keep a log of what they run. */
+/** Starts instances that log the requests that they run. */
 async function loggingInstances(log: Run[]): Promise<TestInstance[]> {
   return Promise.all(
     NAMES.map(async (name) => {
@@ -64,7 +64,7 @@ interface Scene {
   readonly tables: Published[];
   /** The last request of each user. */
   readonly onTheirWay: ReadonlyMap<string, Promise<unknown>>;
-  /** Waits until so many more requests were run. */
+  /** Waits until this many more requests have run. */
   more(count: number): Promise<void>;
   end(): Promise<void>;
 }
@@ -98,7 +98,7 @@ async function underLoad(): Promise<Scene> {
   return { routers, runs, tables: [{ table, began: -Infinity, inForce: -Infinity }], onTheirWay, more, end };
 }
 
-/** Publishes the table for so many instances at these routers, which are said to be all of them. */
+/** Publishes a table for this many instances to these routers, and records it as active everywhere. */
 async function publish(
   { tables, onTheirWay }: Scene,
   count: number,
@@ -108,7 +108,7 @@ async function publish(
   const table = steadyTable(before, 'login', alike(NAMES.slice(0, count)));
   const began = performance.now();
   await Promise.all(routers.map(({ router }) => router.publishTable(table)));
-  // What was routed before may be on its way to its instance still.
+  // A request that was routed earlier may still be on its way to its instance.
   await Promise.all(onTheirWay.values());
   tables.push({ table, began, inForce: performance.now() });
 }
@@ -141,7 +141,7 @@ const owned = steadyTable(undefined, 'login', alike(['login-1']));
 const since = [{ table: owned, began: 0, inForce: 0 }];
 const run: Run = { instance: 'login-1', user: 'ann', request: '1', began: 10, ended: 20 };
 
-test('the checker sees a request that is run twice, two owners at once, and somebody who is no owner', () => {
+test('the checker detects a request that runs twice, two concurrent owners, and a non-owner', () => {
   assert.deepEqual(ownerConflicts([run], since), []);
   assert.deepEqual(ownerConflicts([run, { ...run, began: 30, ended: 31 }], since), [
     '1 of ann was run by login-1, a second time',

@@ -1,6 +1,6 @@
 /**
- * Users whose pins differ from the owner table, at full speed, while the router reloads: the new worker takes
- * requests before it has been taught the pins. The same without waiting for them shows that the test can fail.
+ * Users whose sticky sessions differ from the owner table, at full load, while the router reloads. The new worker
+ * accepts requests before it has synced its stick tables. The same test without the wait shows that it can fail.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -24,7 +24,10 @@ afterEach(async () => {
 });
 
 const RELOADS = inSoak(10, 4);
-/** All together they take longer than HAProxy needs to empty its table, which it looks at each second; ms. */
+/**
+ * The pause between users, in ms. Together they take longer than HAProxy needs to empty its table, which it checks
+ * every second.
+ */
 const ONE_AFTER_THE_OTHER = 20;
 const RELOADS_WITHIN_MS = 2_000;
 const BETWEEN_VISITS = 2;
@@ -32,13 +35,13 @@ const names = (what: string, count: number): string[] =>
   Array.from({ length: count }, (_, n) => `${what}-${n}`);
 const KEPT = names('kept', 150);
 const RECONNECTING = names('reconnecting', 150);
-/** Users who ask once more at most: they make the lesson longer. */
+/** Users who send at most one more request. Their entries make the sync take longer. */
 const SILENT = names('silent', 3_000);
 
 const before = steadyTable(undefined, 'login', alike(['login-1']));
 const moved = steadyTable(before, 'login', alike(['login-2']));
 
-/** A router that has everybody pinned to `login-1` while its table names `login-2`. */
+/** A router on which all users stick to `login-1` while its table names `login-2`. */
 class MovedRouter {
   readonly router: TestRouter;
   readonly #layout: Layout;
@@ -54,7 +57,7 @@ class MovedRouter {
     for (const server of servers) resources.defer(() => server.crash());
     const router = await TestRouter.create();
     resources.defer(() => router.close());
-    // The instances are in this process, which may answer late while it makes the load.
+    // The instances run in this process, which may respond late while it generates the load.
     router.change = (config) => change(config).replace('timeout check 2s', 'timeout check 1m');
     const login: BackendSpec = {
       service: 'login',
@@ -90,14 +93,15 @@ class MovedRouter {
   }
 
   /**
-   * Asks as these users while a reload's old worker stands still before it has taught its pins, as on a machine
-   * that is busy. Who answers, or with what status.
+   * Sends requests as these users while the old worker of a reload is frozen before the sync, as on a busy machine.
+   * Returns the responding instance or the status of each.
    */
   async askOfUntaught(users: readonly string[]): Promise<string[]> {
     for (;;) {
       const unheard = this.#unheard();
       using teacher = await this.#reloadWithTeacherStopped();
-      // It has been quicker than this test, or too slow for HAProxy, whose new worker then listens beside it.
+      // The old worker was either faster than this test, or so slow that the new worker gave up on it and listens
+      // alongside it.
       if ((await this.router.router.pinCount('login', 1)) > 0 || this.#unheard() > unheard) continue;
       const answers = users.map((user) => askAs(this.router.port, user));
       await eventually('all have come', async () => {
@@ -109,12 +113,12 @@ class MovedRouter {
     }
   }
 
-  /** How often an old worker has not said within a second where it listens. */
+  /** Counts the times that an old worker failed to pass on its listeners within a second. */
   #unheard(): number {
     return this.router.log.split('Failed to get the sockets from the old process').length;
   }
 
-  /** The old worker goes on when what is returned is disposed of. */
+  /** The old worker resumes when the result is disposed of. */
   async #reloadWithTeacherStopped(): Promise<DisposableStack> {
     await eventually('a reload keeps pins', () => this.router.router.pinsSurviveReload());
     const generation = String((this.#generation += 1));
@@ -123,7 +127,7 @@ class MovedRouter {
     assert.ok(teacher !== undefined);
     process.kill(this.router.pid, 'SIGUSR2');
     const limit = performance.now() + RELOADS_WITHIN_MS;
-    // Without leaving this loop for anything else: it is a matter of milliseconds.
+    // This is a busy loop, because the window is only milliseconds long.
     while (this.#workers().length < 2 && performance.now() < limit);
     const stopped = new DisposableStack();
     if (signal(teacher, 'SIGSTOP')) stopped.defer(() => void signal(teacher, 'SIGCONT'));
@@ -131,7 +135,10 @@ class MovedRouter {
     return stopped;
   }
 
-  /** Reloads, and then asks as one of these users after the other, each on a connection made before. Who answers. */
+  /**
+   * Reloads, and then sends a request as each user in turn over a connection from before the reload. Returns the
+   * responding instances.
+   */
   async askLaterOnKept(users: readonly string[]): Promise<Set<string>> {
     const { port } = this.router;
     const clients = users.map((user) => ({ user, agent: new Agent({ keepAlive: true, maxSockets: 1 }) }));
@@ -152,7 +159,7 @@ class MovedRouter {
   }
 }
 
-/** False when it has ended. */
+/** Returns false if the process has exited. */
 function signal(pid: number, name: NodeJS.Signals): boolean {
   try {
     return process.kill(pid, name);
@@ -161,7 +168,7 @@ function signal(pid: number, name: NodeJS.Signals): boolean {
   }
 }
 
-/** Asks as one of these users after the other, once each, until it is aborted. Who came to another instance. */
+/** Sends one request as each user in turn until it is aborted. Returns the users that reached another instance. */
 async function visits(port: number, users: readonly string[], ended: AbortSignal): Promise<string[]> {
   const lost: string[] = [];
   for (const user of users) {
@@ -180,7 +187,7 @@ async function goesOn(loads: readonly Load[]): Promise<void> {
   await eventually('load goes on', () => loads.every((load, n) => load.answered > (answered[n] ?? 0) + 20));
 }
 
-test('reloads under load send no pinned user to another instance, and fail no request', async () => {
+test('reloads under load send no sticky user to another instance, and fail no request', async () => {
   const moved = await MovedRouter.start();
   const loads = moved.load();
   const ended = new AbortController();
@@ -202,27 +209,27 @@ test('reloads under load send no pinned user to another instance, and fail no re
   assert.equal((await askAs(moved.router.port, 'somebody new')).body, 'login-2');
 });
 
-test('users wait for a worker that teaches late, and go to their instance then', async () => {
+test('users wait for a late stick-table sync, and then reach their instance', async () => {
   const moved = await MovedRouter.start();
   assert.deepEqual(new Set(await moved.askOfUntaught(KEPT)), new Set(['login-1']));
 });
 
-test('users who have kept a connection to the worker before stay where they are, whenever they ask', async () => {
+test('keep-alive clients of the previous worker stay on their instance, whenever they send a request', async () => {
   const moved = await MovedRouter.start();
   assert.deepEqual(await moved.askLaterOnKept(KEPT), new Set(['login-1']));
 });
 
-test('if a worker that stops went by its table, such users would go to another instance', async () => {
+test('if a stopping worker routed by its own table, such users would go to another instance', async () => {
   const moved = await MovedRouter.start((config) => config.replaceAll('{ stopping }', '{ always_false }'));
   assert.ok((await moved.askLaterOnKept(KEPT)).has('login-2'));
 });
 
-test('without waiting for the pins, such users go to another instance', async () => {
+test('without waiting for the sync, such users go to another instance', async () => {
   const moved = await MovedRouter.start((config) =>
     config
       .replace(new RegExp(`^ *http-request ${WAIT_FOR_PINS}.*$`, 'm'), '')
       .replaceAll(` ${PINS_KNOWN}`, ''),
   );
-  // How many ask before the worker is taught depends on the machine.
+  // The number of requests before the sync depends on the machine.
   assert.ok(new Set(await moved.askOfUntaught(KEPT)).has('login-2'));
 });

@@ -38,14 +38,14 @@ async function running(table: OwnerTable): Promise<TestRouter> {
 const names = (count: number): string[] => Array.from({ length: count }, (_, n) => `login-${n + 1}`);
 const first = steadyTable(undefined, 'login', alike(names(10)));
 
-/** The next table, in which some slots have another owner. */
+/** Returns the next table, in which some slots have another owner. */
 function withMoved(table: OwnerTable, slots: readonly number[], owner: number): OwnerTable {
   const next = table.slots.slice();
   for (const slot of slots) next[slot] = owner;
   return { ...table, epoch: table.epoch + 1, slots: next };
 }
 
-/** The owners that HAProxy works by, from both of its maps. */
+/** Returns the owners that HAProxy routes by, from both of its maps. */
 async function ownersIn(router: TestRouter): Promise<Map<number, string>> {
   const owners = new Map<number, string>();
   for (const map of [mapFile('login'), changesFile('login')]) {
@@ -60,7 +60,7 @@ async function ownersIn(router: TestRouter): Promise<Map<number, string>> {
   return owners;
 }
 
-/** Slots and their owner, from a line of `show map`. */
+/** Parses the slots and their owner from a line of `show map`. */
 function entriesOf(line: string): [number, string][] {
   const [, upper = 0, middle = 0, lower = 0] = / 0\.(\d+)\.(\d+)\.(\d+)/.exec(line)?.map(Number) ?? [];
   const [, bits = 32, owner] = /(?:\/(\d+))? ([a-z-]\S*)$/.exec(line) ?? [];
@@ -77,7 +77,7 @@ async function assertInForce(router: TestRouter, table: OwnerTable): Promise<voi
   assert.equal((await router.router.observe()).backends['login']?.epoch, table.epoch);
 }
 
-/** How many entries the map of changes has, the epoch's included. */
+/** Returns the number of entries in the delta map, including the epoch. */
 async function changesSent(router: TestRouter): Promise<number> {
   const line = /\(login\.changes\).* entry_cnt=(\d+)/.exec(await router.runtime.ask('show map'));
   return Number(line?.[1]);
@@ -106,7 +106,7 @@ test('after any history of changes HAProxy has exactly the last table', async ()
   );
 });
 
-test('few changes are sent alone, also by the second one and after a restart', async () => {
+test('a small change is sent as a delta, also the second time and after a restart', async () => {
   const router = await running(first);
   const base = withMoved(first, [1, 2], 3);
   await router.router.publishTable(base);
@@ -140,11 +140,11 @@ test('a HAProxy that was restarted from an older table gets the new one', async 
   await assertInForce(router, fourth);
 });
 
-test('changes to a map that is no longer there do not count as in force, and are made good', async () => {
+test('a delta for a base map that is gone does not count as active, and is repaired', async () => {
   const router = await running(first);
   const second = withMoved(first, [1, 2], 3);
   await router.router.publishTable(second);
-  // As a publisher that was frozen before its last command would.
+  // This mimics a publisher that was frozen before its last command.
   const prepared = /\d+$/.exec(await router.runtime.ask('prepare map login.map'))?.[0] ?? '';
   const other = withMoved(second, [1], 5);
   await router.runtime.tell(`add map @${prepared} login.map <<\n${EPOCH_ENTRY} 1\n`);

@@ -1,4 +1,4 @@
-/** Users that each kind of key names reach their owners, and stay there when the table changes. */
+/** With every kind of key, users reach their owners and stay there when the table changes. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import type { UserKey } from '../../src/app/model.ts';
@@ -16,7 +16,7 @@ afterEach(async () => {
 
 const NAMES = ['login-1', 'login-2', 'login-3'];
 const OWNERS = steadyTable(undefined, 'login', alike(NAMES));
-/** The same table with every slot at the next instance. */
+/** The same table with every slot moved to the next instance. */
 const TURNED: OwnerTable = { ...OWNERS, epoch: 2, slots: OWNERS.slots.map((owner) => (owner + 1) % 3) };
 
 async function routerBy(key: UserKey): Promise<TestRouter> {
@@ -73,7 +73,7 @@ for (const [key, request, word] of KINDS) {
   });
 }
 
-test('who gets a cookie from the router meets the same instance from the first request on', async () => {
+test('a user who gets a cookie from the router reaches the same instance from the first request on', async () => {
   const router = await routerBy({ kind: 'cookie', name: 'sid', assign: true });
   const visitors = await Promise.all(USERS.map(() => ask(router.port, {})));
   await router.router.publishTable(TURNED);

@@ -67,7 +67,7 @@ function loadOn(router: TestRouter): Load {
 const newServer = ({ name, port }: TestInstance) =>
   ({ name, id: idOf(name), host: HOST, port, stateful: true }) as const;
 
-/** A user who belongs to `owner` by the table. */
+/** Returns a user that the table assigns to `owner`. */
 function userOf(owners: OwnerTable, owner: string): string {
   const user = USERS.find((user) => ownerOf(owners, user) === owner);
   assert.ok(user !== undefined);
@@ -132,7 +132,7 @@ test('removing an instance under load fails no request: its users follow the tab
   );
 });
 
-test('a pinned user stays when the table moves, a new one follows it, and a cleared pin frees', async () => {
+test('a sticky user stays when the table moves, a new one follows it, and so does one whose entry is cleared', async () => {
   const servers = await instances(2);
   const first = table(['login-1']);
   const { router, port } = await running(servers, first);
@@ -150,7 +150,7 @@ test('a pinned user stays when the table moves, a new one follows it, and a clea
   assert.equal((await askAs(port, 'alice')).body, 'login-2');
 });
 
-test('it is told when a router can pin hardly any more users', async () => {
+test('a nearly full stick table is reported', async () => {
   const servers = await instances(1);
   const router = await TestRouter.create();
   resources.defer(() => router.close());
@@ -189,7 +189,7 @@ test('a dead owner means 503 with Retry-After for its users only, until they are
   assert.equal((await askAs(port, fresh)).body, 'login-2');
 });
 
-test('an owner that the router does not have, and a slot of nobody, mean 503', async () => {
+test('an owner that the router does not have, and an unowned slot, mean 503', async () => {
   const [one] = await instances(1);
   assert.ok(one !== undefined);
   const { router, port } = await running([one], table(['login-9']));
@@ -247,7 +247,7 @@ test('a reload under load fails no request and moves no session', async () => {
   for (const [user, served] of load.served) assert.deepEqual(served, [ownerOf(owners, user)]);
 });
 
-test('a reload hands the pins to the new worker', async () => {
+test('a reload passes the sticky sessions to the new worker', async () => {
   const servers = await instances(2);
   const first = table(['login-1']);
   const router = await running(servers, first);

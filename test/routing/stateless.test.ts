@@ -74,7 +74,7 @@ test('instances come and go under load without a failed request', async () => {
   assert.ok(two.users.size > 0 && three.users.size > 0);
 });
 
-test('an instance that is gone without a word costs no request that it has not begun', async () => {
+test('an instance that dies silently fails no request that it has not started', async () => {
   const [one, two] = [await instance('web-1'), await instance('web-2')];
   const router = await running(web(server(one), server(two)));
   await one.crash();
@@ -231,7 +231,7 @@ test('while no instance is there requests wait for one, and are refused when non
   for (const { status, body } of await Promise.all(waiting)) assert.deepEqual([status, body], [200, 'web-1']);
 });
 
-test('only so many requests wait: those beyond are refused at once, and nothing else is harmed', async () => {
+test('only a limited number of requests wait, and the rest are rejected immediately without other harm', async () => {
   const [gone, other] = [await instance('web-1'), await instance('shop-1')];
   await gone.crash();
   const router = await running({
@@ -253,7 +253,7 @@ test('only so many requests wait: those beyond are refused at once, and nothing 
   await Promise.all(all);
 });
 
-test('clients who break their connections off while they wait take the place of nobody afterwards', async () => {
+test('clients that disconnect while waiting do not keep their place', async () => {
   const one = await instance('web-1');
   const { port } = one;
   await one.crash();
@@ -279,7 +279,7 @@ test('clients who break their connections off while they wait take the place of 
   assert.equal((await waiting).body, 'web-1');
 });
 
-test("an instance's own terms for its connection are not told to clients, who have another one", async () => {
+test('an instance’s Keep-Alive header is not forwarded to clients', async () => {
   const one = await instance('web-1');
   const router = await running(web(server(one)));
   const agent = new Agent({ keepAlive: true });

@@ -1,4 +1,4 @@
-/** HTTPS at the router: who is served how, and a certificate that is renewed under load. */
+/** HTTPS on the router: protocols and redirects, and renewing a certificate under load. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
@@ -26,9 +26,9 @@ interface Place {
   readonly router: TestRouter;
   readonly instance: TestInstance;
   readonly port: number;
-  /** Puts another certificate in force. */
+  /** Activates another certificate. */
   readonly renew: (pem: string) => Promise<void>;
-  /** The same configuration under another name. */
+  /** Reloads the same configuration with another generation. */
   readonly reload: (generation: string) => Promise<void>;
 }
 
@@ -74,7 +74,7 @@ async function askSecurely(options: RequestOptions): Promise<{ status: number; b
   return { status: response.statusCode ?? 0, body };
 }
 
-/** Another one after a reload. */
+/** Returns the worker's pid, which changes with a reload. */
 async function workerOf({ runtime }: TestRouter): Promise<string | undefined> {
   return /^Pid: \d+$/m.exec(await runtime.ask('show info'))?.[0];
 }
@@ -93,7 +93,7 @@ test('clients of HTTP/1.1 and HTTP/2 are served by HTTPS, and the instance is to
   assert.deepEqual(protocols, ['https', 'https']);
 });
 
-test('HTTP is redirected with its port, but not the names that are to stay with it, nor what a proxy with TLS sends', async () => {
+test('HTTP is redirected to the HTTPS port, except for exempt hosts and requests from a TLS proxy', async () => {
   const { router } = await running({ port: 8443, except: ['shop-router', '[::1]'] });
   const ask = async (headers: Record<string, string>): Promise<readonly [number, string]> => {
     const outgoing = httpRequest({ host: HOST, port: router.port, path: '/a/b?c=d%20e', headers }).end();
@@ -158,7 +158,7 @@ test('a reload asks clients of HTTP/2 to connect again, and fails none of their 
   assert.deepEqual(load.failures, []);
 });
 
-test('HAProxy refuses a certificate with the key of another one, and goes on with the one before, also after a reload', async () => {
+test('HAProxy rejects a certificate with the wrong key and keeps the previous one, even after a reload', async () => {
   const { port, renew, reload } = await running();
   const [one, other] = await Promise.all([makeCertificate('one'), makeCertificate('other')]);
   await assert.rejects(renew(one.certificate + other.key), CommandRefused);

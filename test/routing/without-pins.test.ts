@@ -57,7 +57,7 @@ async function running(
   return { router, servers, layout };
 }
 
-test('without pins a user follows the table at once', async () => {
+test('without sticky sessions a user follows the table immediately', async () => {
   const owners = table(['login-1', 'login-2']);
   const { router } = await running(['login-1', 'login-2', 'login-3'], owners);
   for (const user of USERS) assert.equal((await askAs(router.port, user)).body, ownerOf(owners, user));
@@ -69,7 +69,7 @@ test('without pins a user follows the table at once', async () => {
   assert.equal(await router.router.pinsSurviveReload(), true);
 });
 
-test('a table that is being sent, but not in force, changes nothing for anybody', async () => {
+test('a table that is being sent but is not active yet changes nothing', async () => {
   const owners = table(['login-1', 'login-2']);
   const { router } = await running(['login-1', 'login-2'], owners);
   const version = /\d+$/.exec(await router.runtime.ask('prepare map login.map'))?.[0] ?? '';
@@ -81,7 +81,7 @@ test('a table that is being sent, but not in force, changes nothing for anybody'
   for (const user of USERS) assert.equal((await askAs(router.port, user)).body, ownerOf(owners, user));
 });
 
-test('without pins another instance gets what an owner takes no connection for, and a server goes when it has none', async () => {
+test('without sticky sessions another instance takes requests that the owner refuses, and an idle server is removed', async () => {
   const owners = table(['login-1', 'login-2']);
   const { router, servers } = await running(['login-1', 'login-2', 'login-3'], owners);
   await servers[0]?.crash();
@@ -103,7 +103,7 @@ test('without pins another instance gets what an owner takes no connection for, 
   );
 });
 
-test('what instances tell each other about a forwarded request is taken off what users send', async () => {
+test('the headers that instances use for forwarding are stripped from users’ requests', async () => {
   const { router, servers } = await running(['login-1'], table(['login-1']));
   const seen: string[] = [];
   for (const server of servers) {
@@ -118,7 +118,7 @@ test('what instances tell each other about a forwarded request is taken off what
   assert.ok(!seen.includes('holdfast-forwarded') && !seen.includes('authorization-holdfast'));
 });
 
-/** Who answers each user by their next table, asked on connections made before a reload. */
+/** Returns the instance that serves each user after the next table, over connections from before a reload. */
 async function answersOnKept(next: OwnerTable, change?: (config: string) => string): Promise<string[]> {
   const owners = table(['login-1', 'login-2']);
   const { router, layout } = await running(['login-1', 'login-2', 'login-3'], owners, change);
@@ -129,12 +129,12 @@ async function answersOnKept(next: OwnerTable, change?: (config: string) => stri
   await router.reload('second');
   await router.router.publishTable(next);
   const answers = await Promise.all(clients.map(({ user, agent }) => askAs(router.port, user, { agent })));
-  // It is the worker that stops who answers so.
+  // This header shows that the stopping worker responded.
   assert.deepEqual(new Set(answers.map(({ headers }) => headers.connection)), new Set(['close']));
   return answers.map(({ status, body }) => (status === 200 ? body : String(status)));
 }
 
-test('a user who has kept a connection to the worker before follows the table that the next one is told', async () => {
+test('a keep-alive client of the previous worker follows the new worker’s table', async () => {
   const next = table(['login-2', 'login-3'], table(['login-1', 'login-2']));
   assert.deepEqual(
     await answersOnKept(next),
@@ -142,7 +142,7 @@ test('a user who has kept a connection to the worker before follows the table th
   );
 });
 
-test('if a worker that stops went by its own table, such a user would go to the owner before', async () => {
+test('if a stopping worker routed by its own table, such a user would go to the previous owner', async () => {
   const next = table(['login-2', 'login-3'], table(['login-1', 'login-2']));
   const answers = await answersOnKept(next, (config) =>
     config.replaceAll('{ stopping }', '{ always_false }'),

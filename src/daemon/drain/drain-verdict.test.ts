@@ -17,7 +17,7 @@ const found = (answers: Record<string, RouterAnswer | undefined>, slots: number 
 });
 const yes = { closed: true, users: 0 };
 
-test('an instance is drained when every router says closed and no users', () => {
+test('an instance is drained when every router reports it closed and without users', () => {
   assert.equal(isDrained(found({ a: yes }), 0), true);
   assert.equal(isDrained(found({ a: yes, b: yes }), 0), true);
   assert.equal(isDrained(found({ a: yes, b: { closed: true, users: 1 } }), 0), false);
@@ -25,24 +25,24 @@ test('an instance is drained when every router says closed and no users', () => 
   assert.equal(isDrained(found({ a: yes, b: undefined }), 0), false);
 });
 
-test('no router at all has to be found several times', () => {
+test('a drain ends without routers only after several polls find none', () => {
   assert.equal(isDrained(found({}), ROUNDS_WITHOUT_ROUTERS - 1), false);
   assert.equal(isDrained(found({}), ROUNDS_WITHOUT_ROUTERS), true);
 });
 
-test('an instance that hands sessions over is drained when it has none', () => {
+test('an instance with handoff is drained only when it has no slots', () => {
   assert.equal(isDrained({ routers: round({ a: yes }), slots: 3 }, 0), false);
   assert.equal(isDrained({ routers: round({ a: yes }), slots: undefined }, 0), false);
   assert.equal(isDrained({ routers: round({}), slots: 3 }, ROUNDS_WITHOUT_ROUTERS), true);
 });
 
-test('what an instance says of its slots is read, and anything else is no answer', () => {
+test('an instance’s slot count is parsed, and anything else counts as no response', () => {
   assert.equal(readSlots('{"epoch":3,"owned":5,"second":2}'), 7);
   for (const text of ['', 'null', '{}', '{"owned":5}', '{"owned":"5","second":2}'])
     assert.equal(readSlots(text), undefined, text);
 });
 
-test('what is waited for is said', () => {
+test('the description says what the drain is waiting for', () => {
   const about = found({ '10.0.0.1': { closed: false, users: 2 }, '10.0.0.2': undefined, '10.0.0.3': yes });
   assert.equal(
     describeRound(about),
@@ -55,7 +55,7 @@ test('what is waited for is said', () => {
   assert.equal(describeRound(found({})), 'no router was found');
 });
 
-test('anything but a state is no answer', () => {
+test('an invalid state counts as no response', () => {
   assert.deepEqual(readAnswer('{"closed":true,"users":0}'), yes);
   for (const text of [
     '',
@@ -69,7 +69,7 @@ test('anything but a state is no answer', () => {
     assert.equal(readAnswer(text), undefined, text);
 });
 
-test('routers that have not answered are told', () => {
+test('routers that have not responded are listed', () => {
   const answers = new Map([
     ['a', true],
     ['b', undefined],

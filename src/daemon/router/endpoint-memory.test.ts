@@ -31,10 +31,10 @@ function seen(endpoints: readonly Endpoint[], owners: readonly string[] = []): R
   return { structure, tables, endpoints: new Map([['login', endpoints]]), peers: [] };
 }
 
-/** HAProxy without servers. */
+/** An HAProxy without servers. */
 const untold: ToldByHaproxy = { backends: {}, released: new Set() };
 
-/** HAProxy with these pods' servers, all of them down. */
+/** Returns an HAProxy in which these pods' servers are all down. */
 function down(...pods: readonly Endpoint[]): ToldByHaproxy {
   const about = { up: false, admin: 'ready', currentSessions: 0, allSessions: 0 } as const;
   const servers = pods.map(({ name, uid, host, port }) => {
@@ -49,7 +49,7 @@ const names = ({ endpoints }: RecalledView): string[] =>
 const isFreed = ({ freed }: RecalledView, { uid }: Endpoint): boolean =>
   freed.get('login')?.has(serverId(uid)) === true;
 
-test('an endpoint that vanishes keeps its place for a while, one that was seen to end has gone', () => {
+test('an endpoint that disappears keeps its server for a while, unless it was terminating', () => {
   const memory = new EndpointMemory();
   const [a, b] = [pod('a'), pod('b', ending)];
   memory.recall(seen([a, b]), untold, 0);
@@ -62,7 +62,7 @@ test('an endpoint that vanishes keeps its place for a while, one that was seen t
   assert.equal(isFreed(memory.recall(seen([]), untold, FOR_EVER), a), false, 'it is forgotten in the end');
 });
 
-test('an endpoint that comes back begins anew', () => {
+test('an endpoint that comes back starts fresh', () => {
   const memory = new EndpointMemory();
   const a = pod('a');
   memory.recall(seen([a]), untold, 0);
@@ -72,7 +72,7 @@ test('an endpoint that comes back begins anew', () => {
   assert.deepEqual(names(memory.recall(seen([]), untold, FOR_EVER + VANISHED_KEPT - 1)), ['a']);
 });
 
-test('another pod of its name or at its address shows that one that vanished has gone', () => {
+test('another pod with the same name or address proves that a missing one is gone', () => {
   for (const next of [pod('a', { uid: 'another' }), pod('c', { host: 'host-of-a' })]) {
     const memory = new EndpointMemory();
     memory.recall(seen([pod('a')]), untold, 0);
@@ -81,7 +81,7 @@ test('another pod of its name or at its address shows that one that vanished has
   }
 });
 
-test('one that vanished and is down is not waited for, unless the table names it', () => {
+test('an endpoint that has disappeared and is down is given up, unless the table includes it', () => {
   const a = pod('a');
   const after = (owners: readonly string[]): string[] => {
     const memory = new EndpointMemory();
@@ -91,7 +91,7 @@ test('one that vanished and is down is not waited for, unless the table names it
   assert.deepEqual([after(['a']), after(['b'])], [['a'], []]);
 });
 
-test('one that ends, is not ready and is down has been given up, for good', () => {
+test('an endpoint that is terminating, unready and down is given up for good', () => {
   const memory = new EndpointMemory();
   const a = pod('a', { ...ending, serving: false });
   assert.deepEqual(names(memory.recall(seen([pod('a', ending)]), down(a), 0)), ['a'], 'it drains');
@@ -103,7 +103,7 @@ test('one that ends, is not ready and is down has been given up, for good', () =
   assert.deepEqual([names(later), isFreed(later, a)], [[], true]);
 });
 
-test('a released instance stays out as long as it ends', () => {
+test('a released instance stays out while it is terminating', () => {
   const memory = new EndpointMemory();
   const a = pod('a', ending);
   memory.recall(seen([a, pod('b')]), untold, 0);
@@ -114,7 +114,7 @@ test('a released instance stays out as long as it ends', () => {
   }
 });
 
-test('one that is released before it is seen to end stays out, but comes back if it does not end', () => {
+test('an instance released before it is seen terminating stays out, but comes back if it never terminates', () => {
   for (const [later, expected] of [
     [pod('a', ending), []],
     [pod('a'), ['a']],
@@ -127,7 +127,7 @@ test('one that is released before it is seen to end stays out, but comes back if
   }
 });
 
-test('a released instance keeps its users as long as the table names it, whoever has released it', () => {
+test('a released instance keeps its users while the table includes it, whichever router released it', () => {
   for (const isEnding of [true, false])
     for (const told of [untold, letGo(pod('a'))]) {
       const memory = new EndpointMemory();
@@ -144,7 +144,7 @@ test('a released instance keeps its users as long as the table names it, whoever
     }
 });
 
-test('one that is released, named by the table and down has gone all the same', () => {
+test('a released instance that is down is given up even if the table includes it', () => {
   const memory = new EndpointMemory();
   const a = pod('a', { ...ending, serving: false });
   memory.recall(seen([a], ['a']), untold, 0);
@@ -152,7 +152,7 @@ test('one that is released, named by the table and down has gone all the same', 
   assert.deepEqual(names(memory.recall(seen([a], ['a']), down(a), 2)), []);
 });
 
-test('what is not known cannot be released, and harms nobody', () => {
+test('releasing an unknown instance has no effect', () => {
   const memory = new EndpointMemory();
   memory.release('login', 'a', 0);
   assert.deepEqual(names(memory.recall(seen([pod('a')]), untold, 1)), ['a']);
@@ -163,7 +163,7 @@ const letGo = (...pods: readonly Endpoint[]): ToldByHaproxy => ({
   released: new Set(pods.map(({ uid }) => serverId(uid))),
 });
 
-test('whose users another router has let go is given up here too', () => {
+test('an instance that a peer has released is given up here too', () => {
   const memory = new EndpointMemory();
   const [a, b] = [pod('a', ending), pod('b', ending)];
   assert.deepEqual(names(memory.recall(seen([a, b]), untold, 0)), ['a', 'b']);
@@ -172,7 +172,7 @@ test('whose users another router has let go is given up here too', () => {
   assert.deepEqual(names(memory.recall(seen([a, b]), untold, FOR_EVER)), ['b'], 'for good');
 });
 
-test('one that is not seen to end and was let go elsewhere comes back after a while, whatever is told on', () => {
+test('an instance that a peer released but that never terminates comes back after a while, even if the release is repeated', () => {
   const memory = new EndpointMemory();
   const a = pod('a');
   assert.deepEqual(names(memory.recall(seen([a]), letGo(a), 0)), []);
@@ -182,7 +182,7 @@ test('one that is not seen to end and was let go elsewhere comes back after a wh
   assert.deepEqual(names(memory.recall(seen([pod('a', ending)]), letGo(a), 10_003)), []);
 });
 
-test('only what was let go here is for the others', () => {
+test('only local releases are announced to the peers', () => {
   const memory = new EndpointMemory();
   const [a, b] = [pod('a', ending), pod('b', ending)];
   memory.recall(seen([a, b]), untold, 0);
@@ -190,7 +190,7 @@ test('only what was let go here is for the others', () => {
   assert.deepEqual([...memory.recall(seen([a, b]), letGo(b), 2).released], [serverId(a.uid)]);
 });
 
-test('who waits for a HAProxy that has not started is told that users are let go, for as long as it holds', () => {
+test('a release is confirmed before HAProxy has started, for as long as it lasts', () => {
   const memory = new EndpointMemory();
   memory.release('login', 'a', 0);
   assert.equal(memory.hasReleased('login', 'a', 0), false, 'it is not known yet');

@@ -27,7 +27,7 @@ const pod = (name: string, host: string, conditions: SliceEndpoints[number]['con
 });
 const choice = { service: 'shop-web', address: '10.0.0.9' };
 
-test('endpoints are those of the Service, in the family of the router, with a pod behind them', () => {
+test('endpoints are the Service’s pods in the router’s address family', () => {
   const slices = [
     slice('shop-web', [pod('b', '10.0.0.2'), pod('a', '10.0.0.1'), { addresses: ['10.0.0.3'] }]),
     slice('shop-web', [pod('c', 'fd00::3')], { addressType: 'IPv6' }),
@@ -46,12 +46,12 @@ test('endpoints are those of the Service, in the family of the router, with a po
   );
 });
 
-test('conditions that are absent count as ready', () => {
+test('absent conditions count as ready', () => {
   const [first] = endpointsOf([slice('shop-web', [pod('a', '10.0.0.1')])], choice);
   assert.deepEqual([first?.ready, first?.serving, first?.terminating], [true, true, false]);
 });
 
-test('a pod that is in two slices for a moment is told once, as ending if one says so', () => {
+test('a pod that is briefly in two slices is returned once, as terminating if either says so', () => {
   const old = slice('shop-web', [pod('a', '10.0.0.1', { ready: true, serving: true })]);
   const news = slice('shop-web', [pod('a', '10.0.0.1', { ready: false, serving: true, terminating: true })]);
   for (const slices of [

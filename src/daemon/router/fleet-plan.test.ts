@@ -94,22 +94,22 @@ function told(step: RouterStep): string {
   return step.kind;
 }
 
-test('a ready endpoint is added, one that is not ready or ends is not', () => {
+test('a ready endpoint is added, and an unready or terminating one is not', () => {
   const web = [endpoint('a'), endpoint('b', { serving: false }), endpoint('c', { terminating: true })];
   assert.deepEqual(steps({ endpoints: { web } }), ['add a']);
 });
 
-test('an instance with sessions that ends is added for the sake of its users', () => {
+test('a terminating stateful instance is added for the sake of its sessions', () => {
   const login = [endpoint('a', { terminating: true }), endpoint('b', { terminating: true, serving: false })];
   assert.deepEqual(steps({ endpoints: { login } }), ['add a', 'add b']);
 });
 
-test('an endpoint that is no longer ready keeps its place', () => {
+test('an endpoint that becomes unready keeps its server', () => {
   const [known, hidden] = [endpoint('a'), endpoint('a', { serving: false })];
   assert.deepEqual(steps({ endpoints: { web: [hidden] }, servers: { web: [server(known)] } }), []);
 });
 
-test('a stateless instance that ends is drained once, one with sessions is not', () => {
+test('a terminating stateless instance is drained once, and a stateful one is not', () => {
   const ends = endpoint('a', { terminating: true });
   assert.deepEqual(steps({ endpoints: { web: [ends] }, servers: { web: [server(ends)] } }), ['drain a']);
   assert.deepEqual(steps({ endpoints: { web: [ends] }, servers: { web: [server(ends, 'drain')] } }), []);
@@ -117,7 +117,7 @@ test('a stateless instance that ends is drained once, one with sessions is not',
   assert.deepEqual(steps({ endpoints: { login: [ends] }, servers: { login: [server(ends)] } }), []);
 });
 
-test('requests are cut where the checks find a server down and nothing comes from its address', () => {
+test('requests are aborted when a server is down and its host is unreachable', () => {
   const [a, b] = [endpoint('a'), endpoint('b', { host: '10.0.0.2' })];
   const after = (silent: string, about: Partial<ObservedServer>): string[] => {
     const web = [a, b].map((each) => ({ ...server(each), up: false, currentSessions: 1, ...about }));
@@ -130,7 +130,7 @@ test('requests are cut where the checks find a server down and nothing comes fro
   assert.deepEqual(after(a.host, { currentSessions: 0 }), []);
 });
 
-test('that users are let go is told to the other routers before it happens, and once', () => {
+test('a release is announced to the peers once, before it takes effect', () => {
   const a = endpoint('a', { terminating: true });
   const place = { endpoints: { login: [] }, servers: { login: [server(a)] } };
   const ids = new Set([serverId(a.uid)]);
@@ -143,27 +143,27 @@ test('that users are let go is told to the other routers before it happens, and 
   assert.deepEqual(planRouter(view({}, { structure: statelessOnly, released: ids }), running({})), []);
 });
 
-test('what has gone is removed, unless that is under way', () => {
+test('a server whose endpoint is gone is removed, unless its removal is in progress', () => {
   const place = { servers: { web: [server(endpoint('a'))] } };
   assert.deepEqual(steps(place), ['remove a']);
   assert.deepEqual(planRouter(view(place), running(place, { leaving: new Set(['web/a']) })), []);
 });
 
-test('a name that another pod has now is removed before it is added', () => {
+test('a server whose name now belongs to another pod is removed before it is added', () => {
   const other = endpoint('a', { uid: 'another' });
   assert.deepEqual(steps({ endpoints: { web: [other] }, servers: { web: [server(endpoint('a'))] } }), [
     'remove a',
   ]);
 });
 
-test('an instance with another address is added again', () => {
+test('an instance with a new address is added again', () => {
   const moved = endpoint('a', { host: '10.0.0.2' });
   assert.deepEqual(steps({ endpoints: { web: [moved] }, servers: { web: [server(endpoint('a'))] } }), [
     'add a',
   ]);
 });
 
-test('a newer table waits until all its owners are there and not down, but not too long; an older one is never published', () => {
+test('a newer table waits a limited time until all its owners are up, and an older one is never published', () => {
   const place = { endpoints: { login: [endpoint('a')] } };
   const tables = new Map([['login', steadyTable(undefined, 'login', alike(['a']))]]);
   assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(told), ['add a']);
@@ -181,7 +181,7 @@ test('a newer table waits until all its owners are there and not down, but not t
   assert.deepEqual(planRouter(view(place, { tables }), running(place, { backends: newer })), []);
 });
 
-test('a newer table waits for its owners as long as the one in force can be followed, and no longer', () => {
+test('a newer table waits for its owners only while the active one works', () => {
   const first = steadyTable(undefined, 'login', alike(['a']));
   const tables = new Map([['login', steadyTable(first, 'login', alike(['a', 'b']))]]);
   const about = { tables, overdue: new Set(['login']), inForce: new Map([['login', first]]) };
@@ -196,14 +196,14 @@ test('a newer table waits for its owners as long as the one in force can be foll
   assert.deepEqual(after({ up: false }), [['publish'], true]);
 });
 
-test('a newer table does not wait for whoever has copies only', () => {
+test('a newer table does not wait for a member that only holds session replicas', () => {
   const table = steadyTable(undefined, 'login', alike(['a']));
   const tables = new Map([['login', { ...table, owners: ['a', 'gone'] }]]);
   const place = { servers: { login: [server(endpoint('a'))] }, endpoints: { login: [endpoint('a')] } };
   assert.deepEqual(planRouter(view(place, { tables }), running(place)).map(told), ['publish']);
 });
 
-test('where sessions are handed over nothing is said of pins, and other routers do not matter', () => {
+test('with handoff there are no stick-table steps, and peers do not matter', () => {
   const backends = structure.backends.map((backend) =>
     backend.stateful === undefined ? backend : { ...backend, stateful: { ...backend.stateful, pins: false } },
   );
@@ -213,7 +213,7 @@ test('where sessions are handed over nothing is said of pins, and other routers 
   assert.deepEqual(planRouter(seen, running(place)).map(told), ['remove a']);
 });
 
-test('pins stop counting before a server with sessions loses its place, and count again when it has one', () => {
+test('stick-table entries are ignored before their server is removed, and count again when it is added', () => {
   const [a, b] = [endpoint('a'), endpoint('b')];
   const [idA, idB] = [serverId(a.uid), serverId(b.uid)];
   const place = { endpoints: { login: [b] }, servers: { login: [server(a), server(b)] } };
@@ -234,7 +234,7 @@ test('pins stop counting before a server with sessions loses its place, and coun
   assert.deepEqual([held[0]?.startsWith('hold '), held[1]], [true, 'add a']);
 });
 
-test('another structure and a new peer need a reload, a peer that has gone does not', () => {
+test('a new structure or a new peer needs a reload, and a removed peer does not', () => {
   const peers = [{ name: 'r-2', host: 'fd00::2', serving: true }];
   const known = [{ name: 'r-2', address: '[fd00::2]:1024' }];
   const reload = [{ kind: 'reload' }];
@@ -246,7 +246,7 @@ test('another structure and a new peer need a reload, a peer that has gone does 
   assert.deepEqual(planRouter(view({}, { peers }), running({}, { peers: moved })), reload);
 });
 
-test('what a HAProxy that cannot reload yet is able to do is not held up', () => {
+test('a pending reload does not hold up the steps that need none', () => {
   const [a, gone] = [endpoint('a'), endpoint('gone')];
   const place = { endpoints: { login: [a] }, servers: { login: [server(a), server(gone)] } };
   const id = serverId(gone.uid);
@@ -261,13 +261,13 @@ test('what a HAProxy that cannot reload yet is able to do is not held up', () =>
   assert.deepEqual(other({}), ['reload', `announce ${id}`], 'it may have no such service');
 });
 
-test('without services that keep sessions nobody shares pins', () => {
+test('without stateful services no stick tables are shared', () => {
   const stateless = { ...structure, backends: structure.backends.slice(1) };
   const peers = [{ name: 'r-2', host: '10.0.0.2', serving: true }];
   assert.deepEqual(planRouter(view({}, { structure: stateless, peers }), running({})), []);
 });
 
-test('ids are the same everywhere and within what HAProxy takes', () => {
+test('server ids are the same on every router and within HAProxy’s range', () => {
   assert.equal(
     serverId('4b5c8f9e-7e0a-4c58-9c2f-0d6a7a6b3c11'),
     serverId('4b5c8f9e-7e0a-4c58-9c2f-0d6a7a6b3c11'),
@@ -280,7 +280,7 @@ test('ids are the same everywhere and within what HAProxy takes', () => {
   );
 });
 
-test('of two instances with one id the one that has a place keeps it', () => {
+test('of two instances with the same id, the one that has a server keeps it', () => {
   const [first, second] = [endpoint('a', { uid: 'same' }), endpoint('b', { uid: 'same' })];
   const wanted = wantedServers(
     view({ endpoints: { web: [first, second] } }),
@@ -298,7 +298,7 @@ const anyEndpoint = fc
   .map(({ name, ...about }) => endpoint(name, about));
 const endpoints = fc.uniqueArray(anyEndpoint, { selector: ({ name }) => name });
 
-/** HAProxy after the steps, as far as servers go. */
+/** Returns HAProxy's servers after the steps. */
 function applied(before: readonly ObservedServer[], done: readonly RouterStep[]): ObservedServer[] {
   const after = new Map(before.map((each) => [each.name, each]));
   for (const step of done) {
@@ -311,7 +311,7 @@ function applied(before: readonly ObservedServer[], done: readonly RouterStep[])
   return [...after.values()];
 }
 
-test('a plan that was carried out leaves nothing to do, whatever there was before', () => {
+test('executing a plan leaves nothing to do, from any starting state', () => {
   fc.assert(
     fc.property(endpoints, endpoints, fc.constantFrom('login', 'web'), (had, has, service) => {
       const before = {

@@ -7,13 +7,13 @@ const HEAD =
 const line = (remote: string, rest: string): string =>
   `   3: 0202A8C0:C350 ${remote} ${rest}        0        0 12345 2 0000000000000000 20 4 30 10 -1`;
 
-test('a peer is silent when data has not been acknowledged over four timeouts', () => {
+test('a host is unreachable when data is unacknowledged after four timeouts', () => {
   const silent = line('0512C6C6:1F90', '01 0000003A:00000000 01:000000A0 00000004');
   assert.deepEqual(silentIn(`${HEAD}\n${silent}\n`, 'LE'), ['198.198.18.5']);
   assert.deepEqual(silentIn(silent, 'BE'), ['5.18.198.198']);
 });
 
-test('a peer that acknowledges, has no room, or is asked whether it lives is not silent', () => {
+test('a host that acknowledges, has a zero window, or gets keepalive probes is not unreachable', () => {
   const table = [
     line('0512C6C6:1F90', '01 0000003A:00000000 01:00000010 00000003'),
     line('0512C6C6:1F90', '01 0000003A:00000000 04:00000010 00000009'),
@@ -24,7 +24,7 @@ test('a peer that acknowledges, has no room, or is asked whether it lives is not
   assert.deepEqual(silentIn(table.join('\n'), 'LE'), []);
 });
 
-test('addresses of IPv6 are written as HAProxy writes them', () => {
+test('IPv6 addresses are formatted as HAProxy formats them', () => {
   const remote = '000000FD00000000000000000100A8C0';
   const silent = line(`${remote}:1F90`, '01 0000003A:00000000 01:00000010 0000000A');
   assert.deepEqual(silentIn(silent, 'LE'), ['fd00::c0a8:1']);

@@ -5,7 +5,7 @@ import { alike } from '../../routing/tables/member.ts';
 import { steadyTable } from '../../routing/tables/steady.ts';
 import { OWNERS_AWAITED, TableMemory } from './table-memory.ts';
 
-/** Tables of one service, each made from the one before it, with these owners. */
+/** Returns successive tables of one service with these owners. */
 function tables(...owners: string[]): Map<string, OwnerTable>[] {
   let last: OwnerTable | undefined;
   return owners.map((owner) => {
@@ -16,7 +16,7 @@ function tables(...owners: string[]): Map<string, OwnerTable>[] {
 const NONE = new Map<string, OwnerTable>();
 const at = (epoch: number) => ({ login: { epoch, servers: [] } });
 
-test('a table is overdue when its owners have been waited for, and each newer one waits again', () => {
+test('a table is overdue after waiting for its owners, and each newer one waits again', () => {
   const memory = new TableMemory();
   const [first = NONE, second = NONE] = tables('a', 'b');
   assert.equal(memory.recall(first, {}, 0).overdue.has('login'), false);
@@ -24,7 +24,7 @@ test('a table is overdue when its owners have been waited for, and each newer on
   assert.equal(memory.recall(second, {}, OWNERS_AWAITED + 1).overdue.has('login'), false);
 });
 
-test('the table in force is remembered until another one is, however many came in between', () => {
+test('the active table is remembered until another becomes active, however many were skipped', () => {
   const memory = new TableMemory();
   const [first = NONE, second = NONE, third = NONE] = tables('a', 'b', 'c');
   const inForce = (seen: Map<string, OwnerTable>, epoch: number): number | undefined =>

@@ -34,10 +34,10 @@ function publish(table: CopiedTable) {
   return { kind: 'publish-table', table, moved: 0, reason: 'a test' } as const;
 }
 
-/** Nobody is left of the only member. */
+/** The only member has disappeared. */
 const ALONE: SessionInput = { instances: [], pods: [], tokens: { web: 'a token of sixteen' } };
 
-test('a table is written in place of the one that the round has seen, and holds before it can be seen', async () => {
+test('a table replaces the version that the reconciliation saw, and is active before the cache shows it', async () => {
   const app = sessions();
   const maps = [stored(table(4), '17')];
   assert.equal(app.tables(maps)['web']?.epoch, 5);
@@ -50,7 +50,7 @@ test('a table is written in place of the one that the round has seen, and holds 
   assert.equal(app.tables(maps)['web']?.epoch, 6);
 });
 
-test('a step that was planned before another table was stored is still about the one before', async () => {
+test('a step planned before another table was stored still has the earlier table as its precondition', async () => {
   const app = sessions();
   app.tables([stored(table(4), '17')]);
   const versions: unknown[] = [];
@@ -63,14 +63,14 @@ test('a step that was planned before another table was stored is still about the
   assert.deepEqual(versions, ['17', '17'], 'the API server refuses the second one');
 });
 
-test('a round that began before a table was put in force plans no other', async () => {
+test('a reconciliation that started before a table became active plans no other', async () => {
   const app = sessions();
   app.tables([stored(table(4), '17')]);
   await app.apply(publish(table(5)), () => Promise.resolve('18'));
   assert.equal((await app.observe(ALONE)).handOvers['web']?.isBusy, true);
 });
 
-test('nothing is written by a controller that does not lead any more', async () => {
+test('a controller that has lost the leadership writes nothing', async () => {
   const app = sessions(() => false);
   app.tables([stored(table(4), '17')]);
   await assert.rejects(
@@ -79,12 +79,12 @@ test('nothing is written by a controller that does not lead any more', async () 
   );
 });
 
-test('a damaged table is as good as none', () => {
+test('a corrupt table counts as missing', () => {
   const damaged = { ...stored(table(4), '17'), data: { [TABLE_KEY]: '{"copies":{"planes":1}}' } };
   assert.deepEqual(sessions().tables([damaged]), {});
 });
 
-test('whose pod has vanished is missing, and not taken for ended at once', async () => {
+test('a member whose pod has disappeared is missing, and does not immediately count as ended', async () => {
   const app = sessions();
   app.tables([stored(table(4), '17')]);
   const { handOvers } = await app.observe(ALONE);
@@ -94,7 +94,7 @@ test('whose pod has vanished is missing, and not taken for ended at once', async
   );
 });
 
-test('of the tables that one hand-over leads to, each is written in place of the one before', async () => {
+test('each table of one handoff replaces the previous one', async () => {
   await using giver = await givingInstance('web-1');
   const to = { ...MEMBER, id: 'web-2', incarnation: 'second' };
   const draft = draftOf(undefined, [giver.member, to]);
@@ -114,7 +114,7 @@ test('of the tables that one hand-over leads to, each is written in place of the
   assert.deepEqual(versions, ['17', '18', '19']);
 });
 
-test('a round that sees a table being told is followed by another one', async () => {
+test('a reconciliation that sees a table being sent is followed by another', async () => {
   const app = sessions();
   const nobody = followingTable(undefined, draftOf(undefined, []), { service: 'web', after: 4 });
   app.tables([]);

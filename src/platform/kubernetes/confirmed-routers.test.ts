@@ -14,7 +14,7 @@ function router(name: string, { restarts = 0, readySince = 'noon' } = {}): Pod {
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: {}, status: { conditions, containerStatuses } };
 }
 
-/** A question about routers that all work by `generation`, and who was asked. */
+/** Returns a check of routers that all use `generation`, and a record of which were polled. */
 function asking(
   confirmed: ConfirmedRouters,
   app = 'team/shop',
@@ -30,7 +30,7 @@ function asking(
   };
 }
 
-test('a router is asked until it works as expected, and then no more', async () => {
+test('a router is polled only until it is up to date', async () => {
   const ask = asking(new ConfirmedRouters());
   const lack = ['a has not loaded the current routes yet'];
   assert.deepEqual(await ask('two', [router('a')], 'one'), [lack, ['a']]);
@@ -39,20 +39,20 @@ test('a router is asked until it works as expected, and then no more', async () 
   assert.deepEqual(await ask('two', [router('a')]), [[], []]);
 });
 
-test('routers are asked again when they have to work by something else', async () => {
+test('routers are polled again when the configuration changes', async () => {
   const ask = asking(new ConfirmedRouters());
   await ask('one', [router('a'), router('b')]);
   assert.deepEqual(await ask('two', [router('a'), router('b')]), [[], ['a', 'b']]);
 });
 
-test('only routers that are new, were started again or were not ready in between are asked', async () => {
+test('only routers that are new, restarted or were unready are polled', async () => {
   const ask = asking(new ConfirmedRouters());
   await ask('one', [router('a'), router('b'), router('c')]);
   const now = [router('a'), router('b', { restarts: 1 }), router('c', { readySince: 'later' }), router('d')];
   assert.deepEqual(await ask('one', now), [[], ['b', 'c', 'd']]);
 });
 
-test('applications are told apart, and one that is gone is forgotten', async () => {
+test('applications are tracked separately, and a deleted one is forgotten', async () => {
   const confirmed = new ConfirmedRouters();
   await asking(confirmed)('one', [router('a')]);
   assert.deepEqual(await asking(confirmed, 'team/other')('one', [router('a')]), [[], ['a']]);
@@ -60,7 +60,7 @@ test('applications are told apart, and one that is gone is forgotten', async () 
   assert.deepEqual(await asking(confirmed)('one', [router('a')]), [[], ['a']]);
 });
 
-test('pauses are short at first, grow up to a bound, and are short again after everything was right', async () => {
+test('the polling interval starts short, backs off up to a limit, and resets once all routers are up to date', async () => {
   const confirmed = new ConfirmedRouters();
   const ask = asking(confirmed);
   const pauses: number[] = [];

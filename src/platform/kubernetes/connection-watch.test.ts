@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { ConnectionWatch } from './connection-watch.ts';
 
-test('the end of a connection is told, and one is made again when it is asked for', async () => {
+test('a closed connection is reported, and is reopened on request', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;

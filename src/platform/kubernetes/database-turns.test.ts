@@ -7,7 +7,7 @@ const ready: DatabaseObservation = { state: 'ready' };
 const due: DatabaseObservation = { state: 'ready', trial: { name: 'trial', state: 'passed' } };
 const starting: DatabaseObservation = { state: 'starting' };
 
-test('one database is replaced after the other, and whoever waits is woken', () => {
+test('databases are replaced one at a time, and a waiting application is woken', () => {
   const woken: string[] = [];
   const turns = new DatabaseTurns((app) => woken.push(app));
   assert.equal(turns.seen('a/shop', due, 0).held, undefined);
@@ -22,7 +22,7 @@ test('one database is replaced after the other, and whoever waits is woken', () 
   assert.equal(turns.seen('b/wiki', due, 6).held, undefined);
 });
 
-test('one that does not come back holds the others back for ten minutes', () => {
+test('a database that does not come back holds up the others for ten minutes', () => {
   const turns = new DatabaseTurns(() => undefined);
   turns.seen('a/shop', due, 0);
   assert.notEqual(turns.seen('b/wiki', due, 600_000).held, undefined);
@@ -30,7 +30,7 @@ test('one that does not come back holds the others back for ten minutes', () => 
   assert.notEqual(turns.seen('a/shop', due, 600_002).held, undefined);
 });
 
-test('a database that nothing is due for is left as it was seen', () => {
+test('a database without a pending change is reported unchanged', () => {
   const turns = new DatabaseTurns(() => undefined);
   for (const seen of [ready, starting, { state: 'none' } as const])
     assert.equal(turns.seen('a/shop', seen, 0), seen);

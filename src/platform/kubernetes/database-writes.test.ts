@@ -17,7 +17,7 @@ function setOf({ replicas, type }: SetFacts): Manifest {
   return { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: { replicas, ...strategy } };
 }
 
-/** What is done to the StatefulSet before the next one can be applied. */
+/** Returns the writes that precede applying the next StatefulSet. */
 async function doneTo(live: SetFacts, next: SetFacts): Promise<readonly string[]> {
   const done: string[] = [];
   const client = {
@@ -32,13 +32,13 @@ async function doneTo(live: SetFacts, next: SetFacts): Promise<readonly string[]
   return done;
 }
 
-test('of several servers that become one the others end first, while that one goes on as it is', async () => {
+test('on a change to a single server the others stop first, and that one is left running', async () => {
   const single = { replicas: 1 };
   assert.deepEqual(await doneTo({ replicas: 3, type: 'OnDelete' }, single), ['change {"replicas":1}']);
   assert.deepEqual(await doneTo({ replicas: 1, type: 'OnDelete' }, single), ['remove Orphan']);
 });
 
-test('the pod of a single server stays while its set is replaced by one of several, and a set of the same kind is changed', async () => {
+test('a single server’s pod stays while its StatefulSet is recreated for several, and one of the same kind is updated in place', async () => {
   const several = { replicas: 3, type: 'OnDelete' };
   assert.deepEqual(await doneTo({ replicas: 1, type: 'RollingUpdate' }, several), ['remove Orphan']);
   assert.deepEqual(await doneTo({ replicas: 5, type: 'OnDelete' }, several), []);

@@ -10,7 +10,7 @@ function refused(cause: string): KubeApiError {
   return new KubeApiError('create Secret team/shop-urls', 403, { reason: 'Forbidden', details });
 }
 
-/** What happens when it is looked at an application again and again while its namespace is being removed. */
+/** Records repeated reconciliations of an application whose namespace is terminating. */
 function watched(): {
   readonly time: { now: number };
   readonly told: string[];
@@ -29,7 +29,7 @@ function watched(): {
   return { time, told, looks, ask };
 }
 
-test('an application whose namespace is being removed is left alone for a while, and told of once', async () => {
+test('an application in a terminating namespace is paused and reported once', async () => {
   const { time, told, looks, ask } = watched();
   assert.equal(await ask(APP, refused('NamespaceTerminating')), 10_000);
   time.now = 4_000;
@@ -40,13 +40,13 @@ test('an application whose namespace is being removed is left alone for a while,
   assert.deepEqual([looks.length, told], [2, ['team/shop']]);
 });
 
-test('one of the same name in a new namespace is looked at at once', async () => {
+test('an application with the same name in a new namespace is reconciled immediately', async () => {
   const { ask } = watched();
   await ask(APP, refused('NamespaceTerminating'));
   assert.equal(await ask({ ...APP, uid: 'uid-2' }), 300);
 });
 
-test('other refusals are not about the namespace', async () => {
+test('other API errors do not pause an application', async () => {
   const { ask } = watched();
   await assert.rejects(ask(APP, refused('Other')), /403 Forbidden/);
   assert.equal(await ask(APP), 300);

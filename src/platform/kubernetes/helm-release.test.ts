@@ -11,7 +11,7 @@ function app(spec: object, annotations: Record<string, string>): AppObject {
   return { apiVersion: 'holdfast.dev/v1alpha1', kind: 'App', metadata, spec };
 }
 
-/** What is written for an App. */
+/** Returns the objects that are written for an App. */
 async function written(object: AppObject): Promise<AppObject[]> {
   const writes: AppObject[] = [];
   const note = (next: AppObject): Promise<AppObject> => Promise.resolve((writes.push(next), next));
@@ -23,7 +23,7 @@ async function written(object: AppObject): Promise<AppObject[]> {
   return writes;
 }
 
-test('what only a failed release had set goes with the next one', async () => {
+test('a value that only a failed release set is removed by the next release', async () => {
   const release = JSON.stringify({ revision: 3, spec: { image: 'api:6' } });
   const [next] = await written(app({ image: 'api:6', left: 'over' }, { [NAME]: release, other: 'stays' }));
   assert.deepEqual(next?.spec, { image: 'api:6' });
@@ -31,14 +31,14 @@ test('what only a failed release had set goes with the next one', async () => {
   assert.equal(untakenRelease(next), undefined, 'it is taken over once: later changes of the spec stay');
 });
 
-test('where the App is as the release says, only that is noted', async () => {
+test('if the App already matches the release, only the adoption is recorded', async () => {
   const release = JSON.stringify({ revision: 3, spec: { image: 'api:6' } });
   const [patch] = await written(app({ image: 'api:6' }, { [NAME]: release }));
   assert.equal(patch?.spec, undefined);
   assert.equal(patch?.metadata.resourceVersion, '7');
 });
 
-test('an App without a release, or with one that can not be read, is left as it is', async () => {
+test('an App without a release, or with an unreadable one, is left unchanged', async () => {
   assert.deepEqual(await written(app({}, {})), []);
   for (const text of ['{', '{}', '{"spec":3}'])
     assert.deepEqual(await written(app({}, { [NAME]: text })), []);

@@ -21,14 +21,14 @@ test('an instance with users that crashes, restarts, dies or vanishes is a Warni
     ]);
 });
 
-test('a loss is reported once, and a drain or a pause is none', () => {
+test('a loss is reported once, and a drain or a pause is no loss', () => {
   for (const state of ['ready', 'unready', 'leaving']) assert.deepEqual(events({ state }), []);
   for (const state of ['starting', 'leaving', 'dead']) assert.deepEqual(events(undefined, { state }), []);
   assert.deepEqual(events(undefined, { share: 0 }), []);
   assert.deepEqual(events(undefined, {}, { copies: {} }), [], 'the copies may take over');
 });
 
-test('with handoff, the owner table that goes on without some sessions is the Warning', () => {
+test('with handoff, the Warning comes from the owner table that drops the sessions', () => {
   const table = makeTable('steady', undefined, 'cart', alike(['cart-a']));
   const step = { kind: 'publish-table', table, moved: 1, reason: 'cart-b has ended' } as const;
   const { type, reason } = eventOf({ ...step, losesSessions: true }) ?? {};

@@ -29,7 +29,7 @@ function app(number: number, annotations: Record<string, string> = {}): AppObjec
   };
 }
 
-/** The memory as the API server keeps it, and rounds that work with it. */
+/** The state ConfigMap as the API server holds it, and reconciliations that use it. */
 class Desk {
   memory: ConfigMap | undefined;
   readonly sent: string[] = [];
@@ -58,7 +58,7 @@ class Desk {
     return this.store(object).store.load();
   }
 
-  /** A round in which the wanted application is saved under a key, and what the next one loads. */
+  /** Saves the desired application under a key, and returns what the next reconciliation loads. */
   async save(object: AppObject, key: 'inForce' | 'accepted'): Promise<Settings> {
     const { store, wanted } = this.store(object);
     await store.save({ ...(await store.load()), [key]: wanted });
@@ -66,7 +66,7 @@ class Desk {
   }
 }
 
-test('what was saved is loaded by the next round, as the same application', async () => {
+test('saved state is loaded by the next reconciliation as the same application', async () => {
   const desk = new Desk();
   const [one, two] = [appFromData(spec(1)), appFromData(spec(2))];
   assert.deepEqual(await desk.load(app(1)), { scale: {}, restarts: {} });
@@ -81,7 +81,7 @@ test('what was saved is loaded by the next round, as the same application', asyn
   assert.deepEqual([next.inForce, next.accepted], [two, one]);
 });
 
-test('every save carries what it was decided on as its precondition', async () => {
+test('every save has the version that it was decided on as its precondition', async () => {
   const desk = new Desk();
   await desk.save(app(1), 'inForce');
   await desk.save(app(1), 'accepted');
@@ -89,7 +89,7 @@ test('every save carries what it was decided on as its precondition', async () =
   assert.deepEqual(desk.sent, ['create new', 'replace 1', 'replace 2']);
 });
 
-test('a refusal holds for the spec that was refused, and for no other', async () => {
+test('a rejection applies only to the rejected spec', async () => {
   const desk = new Desk();
   await desk.save(app(1), 'accepted');
   const { store } = desk.store(app(2));
@@ -98,7 +98,7 @@ test('a refusal holds for the spec that was refused, and for no other', async ()
   assert.equal((await desk.load(app(3))).refused, undefined);
 });
 
-test('the last accepted specs are kept for going back, each once in a row', async () => {
+test('the last known good specs are kept for rollback, without consecutive duplicates', async () => {
   const desk = new Desk();
   for (const number of [1, 1, 2, 3, 4, 5, 6, 6]) await desk.save(app(number), 'accepted');
   const history = historyOf(desk.memory);
@@ -109,7 +109,7 @@ test('the last accepted specs are kept for going back, each once in a row', asyn
   assert.equal(history[0]?.at, '2026-01-01T10:00:00.000Z');
 });
 
-/** A spec of about this many bytes. */
+/** Returns a spec of about this many bytes. */
 function large(number: number, size: number, filling: (service: number) => string): object {
   const value = (index: number): object => ({ value: filling(index) });
   const env = Object.fromEntries(Array.from({ length: 100 }, (_, n) => [`V${String(n)}`, value(n)]));
@@ -129,14 +129,14 @@ async function afterReleases(count: number, specOf: (number: number) => object):
   return desk;
 }
 
-/** Each size in bytes, with how many releases of it. */
+/** Spec sizes in bytes, each with a number of releases. */
 const LARGE = [
   [150_000, 6],
   [1_000_000, 2],
 ] as const;
 
 for (const [size, count] of LARGE) {
-  test(`${String(count)} releases of ${String(size / 1_000)} KB are remembered within what a ConfigMap holds`, async () => {
+  test(`${String(count)} releases of ${String(size / 1_000)} KB fit into a ConfigMap`, async () => {
     const specOf = (number: number): object =>
       large(number, size, (n) => `${String(n)} ü `.padEnd(size / 100, 'some words '));
     const { memory } = await afterReleases(count, specOf);
@@ -153,7 +153,7 @@ for (const [size, count] of LARGE) {
   });
 }
 
-test('where nothing can be compressed, the oldest releases are forgotten', async () => {
+test('if the data cannot be compressed, the oldest releases are dropped', async () => {
   const specOf = (number: number): object =>
     large(number, 300_000, (n) =>
       createHash('shake256', { outputLength: 1_500 })
@@ -166,7 +166,7 @@ test('where nothing can be compressed, the oldest releases are forgotten', async
   assert.deepEqual(history.at(-1)?.spec, specOf(4));
 });
 
-test('small specs stay as they can be read, also by versions that know no others', async () => {
+test('small specs stay plain JSON, which older versions can read', async () => {
   const { memory } = await afterReleases(2, spec);
   assert.deepEqual(JSON.parse(memory?.data?.['inForce'] ?? ''), spec(2));
   assert.equal((JSON.parse(memory?.data?.['history'] ?? '') as unknown[]).length, 2);
@@ -178,7 +178,7 @@ const damaged = fc.oneof(
   fc.constantFrom('null', '[]', '{}', '5', '[null]', '{"web":null}', 'brotli:', 'brotli:abcd'),
 );
 
-test('memory that was damaged by hand is as good as none, and never in the way', async () => {
+test('corrupt state counts as empty and blocks nothing', async () => {
   const keys = ['inForce', 'accepted', 'refused', 'history'];
   const data = fc.dictionary(fc.constantFrom(...keys), damaged);
   await fc.assert(
@@ -200,7 +200,7 @@ test('memory that was damaged by hand is as good as none, and never in the way',
   );
 });
 
-test('a number asked for by hand holds until the file changes its mind about that service', () => {
+test('a scale override lasts until the file changes that service’s bounds', () => {
   const wish = { web: { count: 4, min: 2, max: 5 } };
   const scaled = (annotation: object): Record<string, number> =>
     scaleOf(app(1, { 'holdfast.dev/scale': JSON.stringify(annotation) }), [appFromData(spec(1))]);
@@ -210,7 +210,7 @@ test('a number asked for by hand holds until the file changes its mind about tha
   assert.deepEqual(scaled({ web: { ...wish.web, count: 'many' } }), {});
 });
 
-test('a number asked for by hand holds while other bounds are wanted and the old ones are in force', async () => {
+test('a scale override lasts while new bounds are desired but the old ones are active', async () => {
   const desk = new Desk();
   const wish = { 'holdfast.dev/scale': JSON.stringify({ web: { count: 4, min: 2, max: 5 } }) };
   await desk.save(app(1, wish), 'inForce');

@@ -12,7 +12,7 @@ const STATUS: NewStatus = {
   detail: { state: 'ready', services: [{ name: 'login', epoch: 7 }] },
 };
 
-/** What is there after reports to an App, and how many of them wrote. */
+/** Returns the App after these status reports, and the number of writes. */
 async function reported(
   reports: readonly [NewStatus, number][],
   generation = 1,
@@ -44,7 +44,7 @@ function conditionsIn({ status }: AppObject): readonly Record<string, string>[] 
   return (status?.['conditions'] ?? []) as readonly Record<string, string>[];
 }
 
-test('what has not changed is not written again', async () => {
+test('an unchanged status is not written again', async () => {
   const { app, writes } = await reported([
     [STATUS, NOW],
     [STATUS, LATER],
@@ -54,7 +54,7 @@ test('what has not changed is not written again', async () => {
   assert.equal(app.status?.['observedGeneration'], 1);
 });
 
-test('each change is written: another word, one condition or one entry less', async () => {
+test('every change is written: a changed value, or a removed condition or entry', async () => {
   const other: NewCondition = { ...READY, type: 'Stalled', status: 'False' };
   const changes: NewStatus[] = [
     { ...STATUS, detail: { ...STATUS.detail, state: 'changing' } },
@@ -99,7 +99,7 @@ test('the time of a condition is that of its last change of status, in whole sec
   assert.equal(conditionsIn(changed.app)[0]?.['lastTransitionTime'], '2026-01-01T10:01:00Z');
 });
 
-test('the epoch of an owner table stays told while the table is lost', async () => {
+test('an owner table’s epoch stays in the status while the table is lost', async () => {
   const lost = { ...STATUS, detail: { services: [{ name: 'login' }] } };
   const nothing = { ...STATUS, detail: {} };
   const epochs = ({ status }: AppObject): unknown => status?.['services'];
@@ -124,7 +124,7 @@ test('the epoch of an owner table stays told while the table is lost', async () 
   );
 });
 
-test('what changes with every write of a user is told along with something else', async () => {
+test('counters that change with every session write are only written along with another change', async () => {
   const told = (pending: number, alone: number): NewStatus => ({
     ...STATUS,
     detail: { state: 'ready', services: [{ name: 'login', epoch: 7, copies: { pending, alone } }] },
@@ -138,7 +138,7 @@ test('what changes with every write of a user is told along with something else'
   assert.deepEqual(await copies(told(1, 0), told(9, 5)), { writes: 2, copies: { pending: 9, alone: 5 } });
 });
 
-test('sessions that come and go are told when they are a fifth more or less, or along with something else', async () => {
+test('session counts are written when they change by more than a fifth, or along with another change', async () => {
   const told = (sessions: number, state = 'ready'): NewStatus => ({
     ...STATUS,
     detail: { state, services: [{ name: 'login', epoch: 7, instances: [{ id: 'login-1', sessions }] }] },
@@ -155,7 +155,7 @@ test('sessions that come and go are told when they are a fifth more or less, or 
   assert.match(JSON.stringify(app.status), /"sessions":110/);
 });
 
-test('how many migrations are applied stays told once the pod is gone that knew it, and is not told where nobody knows', async () => {
+test('the migration counts stay after the Job’s pod is gone, and are omitted if they are unknown', async () => {
   const counted = (applied: number, state = 'applied'): NewStatus => ({
     ...STATUS,
     detail: { ...STATUS.detail, migrations: { state, applied, pending: 0 } },

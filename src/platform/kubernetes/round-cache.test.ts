@@ -5,7 +5,7 @@ import type { Surroundings } from './objects/application-objects.ts';
 import type { Secret } from './observe/kinds.ts';
 import { RoundCache } from './round-cache.ts';
 
-/** Has every key, so that nothing is left to chance. */
+/** The Secret has every key, so that no value is generated. */
 function stored(value: string): Surroundings['secret'] {
   const { objects } = prepared(new RoundCache().app(FULL));
   const keys = objects.flatMap(({ manifest }) => Object.keys(manifest['data'] ?? {}));
@@ -13,7 +13,7 @@ function stored(value: string): Surroundings['secret'] {
   return (name): Secret => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name }, data });
 }
 
-test('objects are rendered once, and anew when anything changes that they follow from', () => {
+test('objects are rendered once, and again when any of their inputs changes', () => {
   const cache = new RoundCache();
   const app = cache.app(FULL);
   const secret = stored('one');
@@ -35,14 +35,14 @@ test('objects are rendered once, and anew when anything changes that they follow
   }
 });
 
-test('a secret that was not stored is not given out again', () => {
+test('a generated secret that was not stored is not reused', () => {
   const cache = new RoundCache();
   const objects = (made: string) =>
     cache.rendered(cache.app(FULL), surroundings({ random: () => made })).objects;
   assert.notDeepEqual(objects('one'), objects('two'));
 });
 
-test('only the specs that were used last are kept', () => {
+test('only the most recently used specs are kept', () => {
   const cache = new RoundCache(2);
   const app = (name: string) => cache.app({ ...FULL, name });
   const [one, two] = [app('one'), app('two')];

@@ -19,7 +19,7 @@ test('a path that fails, one that hangs and a closed port are told apart', async
   try {
     assert.equal(await probe('/204'), undefined);
     assert.equal(await probe('/503'), '/503 answers 503');
-    // On a busy machine the time may be over before there is a connection.
+    // On a busy machine the timeout may expire before the connection is made.
     let hangs: string | undefined;
     while (hangs === undefined) hangs = await probe('/hangs', 100);
     assert.equal(hangs, '/hangs does not answer within 0.1 s');

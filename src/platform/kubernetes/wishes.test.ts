@@ -22,26 +22,26 @@ function shop(annotations: Readonly<Record<string, string>> = {}): AppObject {
   };
 }
 
-test('the controller reads the numbers that were asked for', () => {
+test('the controller reads the scale overrides', () => {
   const first = shop(scaleAnnotations(shop(), app, { web: 3 }));
   assert.deepEqual(scaleOf(first, [app]), { web: 3 });
   assert.deepEqual(scaleOf(shop(scaleAnnotations(first, app, { api: 4 })), [app]), { web: 3, api: 4 });
 });
 
-test('a number outside the bounds of the file is refused in the words of a machine', () => {
+test('a count outside the file’s bounds is rejected with the same message as on a machine', () => {
   assert.throws(
     () => scaleAnnotations(shop(), app, { web: 6 }),
     new UserError('web can have 2 to 5 instances; change "instances" in the file for 6'),
   );
 });
 
-test('a service that there is not is refused', () => {
+test('an unknown service is rejected', () => {
   const words = new UserError('there is no service "wbe"; there are web, api');
   assert.throws(() => scaleAnnotations(shop(), app, { wbe: 2 }), words);
   assert.throws(() => restartAnnotations(shop(), app, 'wbe'), words);
 });
 
-test('each restart is another one', () => {
+test('each restart increases the counter', () => {
   const once = shop(restartAnnotations(shop(), app, 'web'));
   assert.deepEqual(restartsOf(once), { web: 1 });
   assert.deepEqual(restartsOf(shop(restartAnnotations(once, app, 'web'))), { web: 2 });

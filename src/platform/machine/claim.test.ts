@@ -1,4 +1,4 @@
-/** Folders that are copied, moved and removed while a process of theirs runs. */
+/** State folders that are copied, moved and deleted while one of their processes runs. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,7 +23,7 @@ interface Running {
   readonly pid: number;
 }
 
-/** An application in the folder `shop`, with one process under `id`. */
+/** Starts an application in the folder `shop`, with one process called `id`. */
 async function running(t: TestContext, id = 'web-1'): Promise<Running> {
   const parent = await mkdtemp(join(tmpdir(), 'holdfast-claim-'));
   t.after(() => rm(parent, { recursive: true, force: true }));
@@ -60,9 +60,9 @@ async function running(t: TestContext, id = 'web-1'): Promise<Running> {
 const pidsOf = async (state: StateFolder): Promise<number[]> =>
   (await survivors(state)).map(({ pid }) => pid);
 
-/** `noted`: it was used by a version that notes which folder it is. */
+/** `noted` means that the folder was used by a version that records its identity. */
 for (const noted of [true, false])
-  test(`a copy has no process of the folder it was made from, nor its ports and passwords${noted ? '' : ', also of an older version'}`, async (t) => {
+  test(`a copy inherits no processes, ports or passwords from its original${noted ? '' : ', also of an older version'}`, async (t) => {
     const { parent, state, pid } = await running(t);
     if (noted) await claimStateFolder(state);
     const password = await generatedSecret(state, 'database/admin', 8);
@@ -108,7 +108,7 @@ test('sockets in a short folder follow an application that is moved', async (t) 
   assert.equal(await readFile(join(state.sockets, 'router.sock'), 'utf8'), 'it');
 });
 
-test('what ran in a folder that was removed is found and ended, but never a database', async (t) => {
+test('the processes of a deleted folder are found and stopped, but never a database', async (t) => {
   const hurry = new AbortController().signal;
   const web = await running(t);
   await rm(join(web.parent, 'shop'), { recursive: true });
@@ -126,7 +126,7 @@ test('what ran in a folder that was removed is found and ended, but never a data
   assert.ok(identity !== undefined && isAlive(identity));
 });
 
-test('a copy by hard links is refused, the folder that it was made from is not', async (t) => {
+test('a copy made with hard links is rejected, and its original is not', async (t) => {
   const { parent, state } = await running(t);
   await claimStateFolder(state);
   const copy = stateFolder(join(parent, 'copy'));

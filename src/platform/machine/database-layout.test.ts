@@ -33,7 +33,7 @@ function temporary(t: TestContext, parent = tmpdir()): string {
   return folder;
 }
 
-/** @param disk where the first member's folder really is */
+/** @param disk the real location of the first member's folder */
 async function ofVersion1(t: TestContext, disk?: string): Promise<StateFolder> {
   const state = stateFolder(temporary(t));
   put(join(state.root, 'version.json'), '{"version": 1}');

@@ -62,7 +62,7 @@ test('a generated value is made once, kept privately, and the same for a service
   assert.equal((await stat(join(context.state.generated, 'a', 'KEY'))).mode & 0o777, 0o600);
 });
 
-test('a value that can not be had is the user’s mistake, told with its place in the file', async (t) => {
+test('an unavailable value is a user error that names its key in the file', async (t) => {
   const context = await surroundings(t);
   await writeFile(join(context.folder, 'latin1.txt'), 'päss', 'latin1');
   for (const [env, words] of [
@@ -77,7 +77,7 @@ test('a value that can not be had is the user’s mistake, told with its place i
     );
 });
 
-test('instances find local programs first and get nothing else of the shell that might be a secret', async (t) => {
+test('instances find local programs first, and inherit nothing from the shell that might be a secret', async (t) => {
   const context = await surroundings(t, { PATH: '/usr/bin', AWS_SECRET_ACCESS_KEY: 'x', HOME: '/home/ann' });
   const env = baseEnvironment(context);
   assert.deepEqual(Object.keys(env).sort(), ['HOME', 'NODE_COMPILE_CACHE', 'PATH']);

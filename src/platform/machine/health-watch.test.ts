@@ -11,13 +11,13 @@ const headers = { Host: 'shop.example', 'X-Forwarded-Proto': 'https' };
 const health = { ready: '/ready', live: '/live', start: 30_000, headers };
 
 interface Watched {
-  /** What each path answers from now on. */
+  /** The current status code of each path. */
   answers: { ready: number; live: number };
-  /** How often each path was asked. */
+  /** The number of probes of each path. */
   readonly asked: { ready: number; live: number };
-  /** How many of the next questions for readiness fail. */
+  /** The number of upcoming readiness probes that fail. */
   failNext: number;
-  /** How often a change was reported. */
+  /** The number of reported changes. */
   changes: number;
   readonly watch: HealthWatch;
   until(isSo: (report: HealthReport) => boolean): Promise<void>;
@@ -63,7 +63,7 @@ test('it is ready as soon as its path answers 2xx, and says until then what was 
   assert.equal(it.watch.report.problem, undefined);
 });
 
-test('an instance that does not get ready again is unready, but not hung while it is alive', async (t) => {
+test('an instance that stops being ready is unready, but not hung while it is alive', async (t) => {
   const it = await watched(t, { ready: 200, live: 200 });
   await it.until((report) => report.ready === true);
   it.answers = { ready: 500, live: 200 };
@@ -73,7 +73,7 @@ test('an instance that does not get ready again is unready, but not hung while i
   assert.equal(it.watch.report.hung, false);
 });
 
-test('an instance whose liveness fails again and again is hung, although it says that it is ready', async (t) => {
+test('an instance whose liveness probe keeps failing is hung, even if it is ready', async (t) => {
   const it = await watched(t, { ready: 200, live: 200 });
   await it.until((report) => report.ready === true);
   it.answers = { ready: 200, live: 500 };
@@ -81,7 +81,7 @@ test('an instance whose liveness fails again and again is hung, although it says
   assert.equal(it.watch.report.ready, true);
 });
 
-test('one answer that fails is no verdict', async (t) => {
+test('a single failed probe changes nothing', async (t) => {
   const it = await watched(t, { ready: 200, live: 200 });
   await it.until((report) => report.ready === true);
   const { changes } = it;
@@ -92,7 +92,7 @@ test('one answer that fails is no verdict', async (t) => {
   assert.equal(it.changes, changes);
 });
 
-test('two answers that fail in a row are one, until it answers again', async (t) => {
+test('two consecutive failed probes make it unready until it responds again', async (t) => {
   const it = await watched(t, { ready: 200, live: 200 });
   await it.until((report) => report.ready === true);
   const { changes } = it;

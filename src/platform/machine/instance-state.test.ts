@@ -25,7 +25,7 @@ function stateOf(more: Partial<ProcessRecord>, health?: HealthReport): string {
   return `${state} since ${since}`;
 }
 
-test('what is known last and weighs most decides the state', () => {
+test('the latest and most significant fact decides the state', () => {
   assert.equal(stateOf({}), 'starting since 1000');
   assert.equal(stateOf({}, ill), 'starting since 1000');
   assert.equal(stateOf({ readyAt: 2_000 }, well), 'ready since 2000');
@@ -36,19 +36,19 @@ test('what is known last and weighs most decides the state', () => {
   assert.equal(stateOf({ stoppingSince: 5_000, exitedAt: 6_000 }, well), 'dead since 6000');
 });
 
-test('a dead instance has no pid, and tells how it ended', () => {
+test('a dead instance has no pid, and reports how it exited', () => {
   const dead = observeInstance({ ...record, exitedAt: 6_000, exit: 'exit code 1' }, undefined);
   assert.equal(dead.pid, undefined);
   assert.equal(dead.problem, 'exit code 1');
 });
 
-test('an instance that has never been ready is not hung: it has its start time for that', () => {
+test('an instance that has never been ready is not hung, because its start timeout covers that', () => {
   const hung = { ...ill, hung: true };
   assert.equal(observeInstance(record, hung).hung, false);
   assert.equal(observeInstance({ ...record, readyAt: 2_000 }, hung).hung, true);
 });
 
-test('one failure may be chance, two in a row are called failed', () => {
+test('one crash may be chance, and two in a row count as failed', () => {
   assert.equal(observeInstance({ ...record, failures: 1 }, ill).failed, false);
   assert.equal(observeInstance({ ...record, failures: 2 }, ill).failed, true);
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { boundLog, olderLog, openLog } from './log-file.ts';
 
-test('a log that is full moves its end into the older file, and its process writes on from the start', async (t) => {
+test('a full log is rotated, and its process continues at the start of the file', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-test-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
   const path = join(folder, 'login-1.log');
@@ -19,7 +19,7 @@ test('a log that is full moves its end into the older file, and its process writ
   assert.equal((await stat(olderLog(path))).mode & 0o777, 0o600);
 });
 
-test('a log within its bound, or none at all, is left alone', async (t) => {
+test('a log within its limit, or a missing one, is left alone', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-test-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
   const path = join(folder, 'login-1.log');

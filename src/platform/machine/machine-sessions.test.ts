@@ -14,7 +14,7 @@ import { TableFiles } from './table-files.ts';
 
 const member: Member = { id: 'a', incarnation: 'a/1', url: 'a', http: 'a' };
 
-test('a table that a hand-over has overtaken is given up without a word, so that the next round makes it anew', async () => {
+test('a table that a handoff has superseded is dropped silently, so that the next reconciliation plans again', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'machine-sessions-'));
   try {
     const state = stateFolder(folder);
@@ -30,7 +30,7 @@ test('a table that a hand-over has overtaken is given up without a word, so that
     const next = followingTable(first, draft, { service: 'login' });
     const handedOver = followingTable(first, draft, { service: 'login' });
 
-    // Both are made from the first one, and the hand-over is being stored when the other comes.
+    // Both tables derive from the first one, and the handoff's table is being stored when the other arrives.
     const storing = tables.publish(handedOver, 'a slot has moved');
     await sessions.publish(next, 'somebody has ended');
 

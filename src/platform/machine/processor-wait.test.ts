@@ -4,7 +4,7 @@ import { cpus } from 'node:os';
 import { test } from 'node:test';
 import { starvedMs } from './processor-wait.ts';
 
-test('a process that waits for a processor is told from one that stands still, also as a child of a shell', async () => {
+test('a process that waits for a CPU is distinguished from a stopped one, even as a child of a shell', async () => {
   const busy = 'while :; do :; done';
   const shells = Array.from({ length: cpus().length + 1 }, () =>
     spawn('sh', ['-c', `(${busy}) & echo; wait`], { detached: true, stdio: ['ignore', 'pipe', 'ignore'] }),
@@ -20,7 +20,7 @@ test('a process that waits for a processor is told from one that stands still, a
       await new Promise((resolve) => setTimeout(resolve, 20));
       return starved();
     };
-    // The signal reaches a process when it next runs.
+    // A process only receives the signal when it next runs.
     for (let last = -1; last !== (last = await stopped()););
     assert.equal(await stopped(), await stopped());
   } finally {
@@ -28,6 +28,6 @@ test('a process that waits for a processor is told from one that stands still, a
   }
 });
 
-test('a process that is not there has not waited', () => {
+test('a missing process has not waited', () => {
   assert.equal(starvedMs(2 ** 22 + 1), 0);
 });

@@ -28,7 +28,7 @@ function instance(state: InstanceState, index: number): InstanceObservation {
   };
 }
 
-test('only instances that may have requests are told, and one that leaves gets no new ones', () => {
+test('only instances that may receive requests are configured, and a draining one gets no new ones', () => {
   const { backends } = routerSpec(appAt('127.0.0.1'), states.map(instance), sockets);
   assert.deepEqual(
     backends[0]?.servers.map(({ name, state }) => `${name} ${state}`),

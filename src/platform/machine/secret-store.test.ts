@@ -21,7 +21,7 @@ describe('generated values', () => {
     assert.equal(await generatedSecret(state, 'login/TOKEN_KEY', 32), made);
   });
 
-  it('callers that ask at the same moment get one and the same value, and leave nothing else behind', async () => {
+  it('concurrent callers get the same value, and leave no temporary files', async () => {
     for (let round = 0; round < 20; round += 1) {
       const ask = (): Promise<string> => generatedSecret(state, `login/KEY_${round}`, 32);
       const values = new Set(await Promise.all(Array.from({ length: 8 }, ask)));

@@ -10,7 +10,7 @@ import type { StateFolder } from './state-folder.ts';
 const inForce = { name: 'shop' } as App;
 const kept = { scale: { login: 3 }, restarts: { login: 1 } };
 
-test('what is saved is loaded; an application described in another shape is left out', async () => {
+test('saved state is loaded, but an application in another model version is ignored', async () => {
   await using resources = new AsyncDisposableStack();
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-settings-'));
   resources.defer(() => rm(folder, { recursive: true }));

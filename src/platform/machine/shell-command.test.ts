@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { shellCommand } from './shell-command.ts';
 
-test('of a plain command the process is the program itself, also with variables before it', async (t) => {
+test('a simple command replaces the shell, even with variables before it', async (t) => {
   for (const run of [
     'sleep 20',
     'GREETING="a b" sleep 20',
@@ -23,7 +23,7 @@ test('of a plain command the process is the program itself, also with variables 
   }
 });
 
-test('a shell that stays lets its command finish before it follows SIGTERM', async () => {
+test('a shell that stays lets its command finish before it exits on SIGTERM', async () => {
   const { program, args } = shellCommand(
     'cd / && sh -c \'trap "sleep 0.3; echo finished; exit 0" TERM; echo up; sleep 20 & wait\'',
   );
@@ -38,7 +38,7 @@ test('a shell that stays lets its command finish before it follows SIGTERM', asy
   assert.match(output, /finished/);
 });
 
-test('variables before a command reach it, and stand in the arguments of no process', () => {
+test('variables before a command reach it, and appear in no process’s arguments', () => {
   const run = String.raw`A="a \"b\" $SECRET" B='c d' printenv A B`;
   const { program, args } = shellCommand(run);
   assert.match(args[1] ?? '', /B='c d' exec printenv/);

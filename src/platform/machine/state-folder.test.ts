@@ -9,7 +9,7 @@ import { openStateFolder } from './open-state-folder.ts';
 
 const home = { temp: '/tmp', uid: 1000 };
 
-test('sockets lie in the state folder where their path fits, otherwise in a short private one', () => {
+test('sockets are in the state folder if their path fits, and otherwise in a short private folder', () => {
   assert.equal(stateFolder('/home/ann/shop', home).sockets, '/home/ann/shop/.holdfast/run');
   const long = stateFolder(`/home/ann/${'deep/'.repeat(20)}shop`, home).sockets;
   assert.match(long, /^\/tmp\/holdfast-1000-[0-9a-f]{16}$/);

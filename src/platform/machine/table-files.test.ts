@@ -12,7 +12,7 @@ import { TableFiles } from './table-files.ts';
 
 const [A, B] = ['a', 'b'].map((id): Member => ({ id, incarnation: `${id}/1`, url: id, http: id }));
 
-/** The first table, and those that follow when one slot after the other is handed over. */
+/** Returns the first table, and those that follow as one slot at a time is handed off. */
 function tables(count: number): CopiedTable[] {
   assert.ok(A !== undefined && B !== undefined);
   const draft = draftOf(undefined, [A, B]);
@@ -34,7 +34,7 @@ async function reopened(folder: string): Promise<TableFiles> {
   return files;
 }
 
-/** A folder, and the same tables in it as a controller leaves them that is killed. */
+/** Returns a folder with these tables, as a killed controller would leave them. */
 async function killed(published: readonly CopiedTable[]): Promise<AsyncDisposable & { folder: string }> {
   const folder = await mkdtemp(join(tmpdir(), 'table-files-'));
   const files = await reopened(folder);
@@ -44,7 +44,7 @@ async function killed(published: readonly CopiedTable[]): Promise<AsyncDisposabl
 
 const JOURNAL = 'login.table.jsonl';
 
-test('tables are there again after a restart, with what became of them', async () => {
+test('tables and their history survive a restart', async () => {
   const published = tables(5);
   await using state = await killed(published);
   const journal = await readFile(join(state.folder, JOURNAL), 'utf8');
@@ -57,7 +57,7 @@ test('tables are there again after a restart, with what became of them', async (
   );
 });
 
-test('a line that a killed controller wrote in part counts for nothing, and nothing is lost behind it', async () => {
+test('a partial line from a killed controller is ignored, and nothing after it is lost', async () => {
   const published = tables(6);
   await using state = await killed(published.slice(0, 4));
   const path = join(state.folder, JOURNAL);
@@ -69,12 +69,12 @@ test('a line that a killed controller wrote in part counts for nothing, and noth
   assert.deepEqual((await reopened(state.folder)).get('login'), published.at(-1));
 });
 
-test('lines that are older than the whole table are passed over', async () => {
+test('lines that are older than the full table are skipped', async () => {
   const published = tables(6);
   await using state = await killed(published.slice(0, 4));
   const path = join(state.folder, JOURNAL);
   const old = await readFile(path, 'utf8');
-  // The first table of the next controller is written whole; it ends before the journal is removed.
+  // The next controller writes its first table in full, and dies before it removes the journal.
   await publish(await reopened(state.folder), published[4] ?? assert.fail());
   assert.deepEqual(await readdir(state.folder), ['login.table.json']);
   await writeFile(path, old);
@@ -84,7 +84,7 @@ test('lines that are older than the whole table are passed over', async () => {
   assert.deepEqual((await reopened(state.folder)).get('login'), published[5]);
 });
 
-test('a table that does not follow the one in force is refused', async () => {
+test('a table that does not follow the active one is rejected', async () => {
   const [first, second] = tables(2);
   assert.ok(first !== undefined && second !== undefined);
   await using state = await killed([first, second]);
@@ -92,7 +92,7 @@ test('a table that does not follow the one in force is refused', async () => {
   await assert.rejects(publish(files, { ...second }), /does not follow/);
 });
 
-test('now and then a table is written whole, so that the journal stays short', async () => {
+test('a table is written in full periodically, so that the journal stays short', async () => {
   await using state = await killed(tables(300));
   const lines = (await readFile(join(state.folder, JOURNAL), 'utf8')).split('\n').length - 1;
   assert.equal(lines, 42);

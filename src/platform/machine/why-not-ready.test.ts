@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { listenedOn } from './port-holder.ts';
 import { whyNotReady } from './why-not-ready.ts';
 
-test('who listens elsewhere, or answers otherwise, is told what was asked where', () => {
+test('an instance that listens elsewhere or responds wrongly is reported with the probe and its address', () => {
   const place = { host: '127.0.0.1', port: 20_001 };
   assert.equal(
     whyNotReady(place, 'refused', ['*:3000', '[::1]:9229']),
@@ -18,7 +18,7 @@ test('who listens elsewhere, or answers otherwise, is told what was asked where'
     );
 });
 
-test('the addresses that a process listens on are seen', async (t) => {
+test('the addresses that a process listens on are found', async (t) => {
   const servers = ['127.0.0.1', '0.0.0.0', '::ffff:127.0.0.1'].map((host) => createServer().listen(0, host));
   t.after(() => servers.forEach((server) => server.close()));
   await Promise.all(servers.map((server) => once(server, 'listening')));

@@ -12,7 +12,7 @@ import { inSoak } from '../../../test/support/soak.ts';
 
 const MEMBERS = ['a', 'b', 'c', 'd'].map((id): Member => ({ id, incarnation: `${id}/1`, url: id, http: id }));
 
-/** The first slots belong to others than all that follow, so that somebody can lose the last one. */
+/** The first slots have different owners from all the rest, so that a member can lose its last slot. */
 function firstTable(seats: readonly (readonly [number, number])[]): CopiedTable {
   const draft = draftOf(undefined, MEMBERS);
   draft.owners.fill(0);
@@ -24,7 +24,7 @@ function firstTable(seats: readonly (readonly [number, number])[]): CopiedTable 
   return followingTable(undefined, draft, { service: 'login' });
 }
 
-/** The table that follows when everybody has what `next` says, made without knowing what has changed. */
+/** Builds the successor with the assignment of `next` from scratch, without knowing what changed. */
 function madeAnew(before: CopiedTable, next: CopiedTable): CopiedTable {
   const draft = draftOf(before, MEMBERS);
   const place = (incarnation: string | undefined): number =>
@@ -41,7 +41,7 @@ const place = fc.nat(MEMBERS.length - 1);
 const slots = fc.uniqueArray(fc.nat(7), { minLength: 1 });
 const order = fc.record({ to: place, as: fc.constantFrom('owner', 'second'), slots });
 
-test('a table after a hand-over is the one that follows from who has what then', () => {
+test('the table after a handoff equals one built from the resulting assignment', () => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(place, place), { maxLength: 8 }),
@@ -50,7 +50,7 @@ test('a table after a hand-over is the one that follows from who has what then',
         let table = firstTable(seats);
         for (const { to, as, slots } of orders) {
           const taker = MEMBERS[to] ?? assert.fail();
-          // Nobody is asked to give a slot to its owner.
+          // A slot is never handed off to its own owner.
           const given = slots.filter((slot) => assignmentOf(table, slot).owner !== taker.incarnation);
           const next = afterHandOver(table, { to: taker, as }, given);
           for (const slot of given) assert.equal(assignmentOf(next, slot)[as], taker.incarnation);

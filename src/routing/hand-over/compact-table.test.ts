@@ -9,7 +9,7 @@ import { encodeCompact } from './compact-table.ts';
 import type { CopiedTable } from './copied-table.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 
-/** Numbers that look like chance, the same ones for a seed (a linear congruential generator: Numerical Recipes). */
+/** Returns a seeded pseudo-random generator (the linear congruential generator from Numerical Recipes). */
 function numbers(seed: number): (below: number) => number {
   let state = seed >>> 0;
   return (below) => {
@@ -43,7 +43,7 @@ function anyTable(instances: number, epochs: number, seed: number): CopiedTable 
   };
 }
 
-test('what is read is what was written', () => {
+test('a table survives encoding and decoding', () => {
   const table = fc.tuple(
     fc.integer({ min: 1, max: 300 }),
     fc.integer({ min: 1, max: 2 ** 32 - 1 }),
@@ -61,12 +61,12 @@ test('what is read is what was written', () => {
   );
 });
 
-test('a hundred instances after a hundred thousand changes have room in an object of Kubernetes', () => {
+test('a hundred instances after a hundred thousand changes fit into a Kubernetes object', () => {
   const { length } = JSON.stringify(encodeCompact(anyTable(100, 100_000, 1)));
   assert.ok(length < 0.9 * 2 ** 20, `${length} characters`);
 });
 
-test('what is damaged is refused', () => {
+test('corrupt data is rejected', () => {
   const good = encodeCompact(anyTable(3, 10, 1));
   const { copies } = good;
   for (const worse of [

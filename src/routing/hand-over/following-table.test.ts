@@ -23,13 +23,13 @@ function given(table: CopiedTable, slots: readonly number[]): CopiedTable {
   return afterHandOver(table, { to: C, as: 'owner' }, slots);
 }
 
-/** What somebody comes to who knows one table and is told what has changed of late in another. */
+/** Returns the table that an instance derives from `known` and the delta of `table`. */
 function told(known: CopiedTable, table: CopiedTable): CopiedTable {
   const next = applyChanges(toldTable(known), encodeChanges(toldTable(table), known.epoch - 1, SLOTS));
   return copiedTable(next ?? assert.fail());
 }
 
-test('what changes lead to is the table, whoever is named since or not any more', () => {
+test('applying a delta yields the table, even when members join or drop out', () => {
   const first = firstTable();
   const second = given(first, [3, 4, 9]);
   const third = given(second, [5]);
@@ -38,7 +38,7 @@ test('what changes lead to is the table, whoever is named since or not any more'
   assert.deepEqual(told(second, without), without);
 });
 
-test('so it is after tables that are known to instances and stored nowhere any more', () => {
+test('the same holds after tables that instances know but that are no longer stored', () => {
   const first = firstTable();
   const lost = given(given(first, [3, 4, 9]), [5]);
   const next = followingTable(first, draftOf(first, []), { ...SERVICE, after: lost.epoch });

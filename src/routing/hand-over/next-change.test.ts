@@ -43,7 +43,7 @@ function situation(
   };
 }
 
-/** A hand-over may end after those that go first. */
+/** A handoff may stop after its first batch. */
 function applied(change: Change, inForce: CopiedTable | undefined): CopiedTable {
   if (change.kind === 'publish') return change.table;
   assert.ok(inForce !== undefined);
@@ -51,7 +51,7 @@ function applied(change: Change, inForce: CopiedTable | undefined): CopiedTable 
   return afterHandOver(inForce, change, change.slots.slice(0, change.atATime));
 }
 
-/** Makes every change that is due, and checks each. */
+/** Applies and checks every change that is due. */
 function settle(
   inForce: CopiedTable | undefined,
   participants: States,
@@ -142,7 +142,7 @@ function checkAtRest(table: CopiedTable, participants: States): void {
   }
 }
 
-test('the first table has owners and copies for everybody', () => {
+test('the first table has an owner and a backup owner for every slot', () => {
   const { table, changes } = settle(undefined, members('a', 'b', 'c'));
   assert.deepEqual(
     changes.map(({ kind }) => kind),
@@ -151,7 +151,7 @@ test('the first table has owners and copies for everybody', () => {
   checkAtRest(table, members('a', 'b', 'c'));
 });
 
-test('a table is stored and told without a loss', () => {
+test('a table survives the storage and wire encodings', () => {
   const { table } = settle(undefined, members('a', 'b', 'c'));
   assert.deepEqual(decodeStored(JSON.parse(JSON.stringify(encodeStored(table)))), table);
   const told = decodeToldTable(encodeToldTable(toldTable(table)));
@@ -159,7 +159,7 @@ test('a table is stored and told without a loss', () => {
   assert.deepEqual(told.members, table.members);
 });
 
-test('whoever dies is replaced by who has the copies, evenly, in one table', () => {
+test('a dead instance is replaced by its backup owners, evenly and in one table', () => {
   const { table } = settle(undefined, members('a', 'b', 'c'));
   const left = members('b', 'c');
   const change = nextChange(situation(table, left, { isBusy: true }));
@@ -182,7 +182,7 @@ function slotsOnOneNode(table: CopiedTable, participants: States): number {
   return found;
 }
 
-test('a node that is lost takes nobody with it who has the only copy left', () => {
+test('losing a node loses no session', () => {
   for (const here of [['a', 'b'], ['a', 'b', 'c'], ['b']]) {
     const all = states(...on('n1', ...here), ...on('n2', 'd', 'e'));
     const { table } = settle(undefined, all);
@@ -195,7 +195,7 @@ test('a node that is lost takes nobody with it who has the only copy left', () =
   }
 });
 
-test('a zone that is lost takes nobody with it, however many nodes it has', () => {
+test('losing a zone loses no session, however many nodes it has', () => {
   const inZone = (zone: string, all: readonly Participant[]): Participant[] =>
     all.map((participant) => ({ ...participant, zone }));
   const far = inZone('z2', on('n3', 'c'));
@@ -209,7 +209,7 @@ test('a zone that is lost takes nobody with it, however many nodes it has', () =
   }
 });
 
-test('copies go to another node as soon as there is one', () => {
+test('session replicas move to another node as soon as there is one', () => {
   const together = states(...on('n1', 'a', 'b'));
   const { table } = settle(undefined, together);
   checkAtRest(table, together);
@@ -219,7 +219,7 @@ test('copies go to another node as soon as there is one', () => {
   assert.equal(slotsOnOneNode(after, more), 0);
 });
 
-test('one that started again under its id has forgotten everything and is another one', () => {
+test('an instance that restarts under its id counts as a new, empty member', () => {
   const { table } = settle(undefined, members('a', 'b'));
   const again: Participant = {
     ...participant('a'),
@@ -231,7 +231,7 @@ test('one that started again under its id has forgotten everything and is anothe
     assert.deepEqual(assignmentOf(change.table, slot), { owner: 'b/1', second: 'a/2' });
 });
 
-test('a leaving instance hands its slots over, some at a time, and is then named nowhere', () => {
+test('a draining instance hands off its slots in batches, and then leaves the table', () => {
   const { table } = settle(undefined, members('a', 'b', 'c'));
   const participants = states(participant('a', 'leaving'), participant('b'), participant('c'));
   const { table: after, changes } = settle(table, participants);
@@ -243,7 +243,7 @@ test('a leaving instance hands its slots over, some at a time, and is then named
   assert.equal(new Set(given.flatMap(({ slots }) => slots)).size, slotCounts(table)[0]);
 });
 
-test('what a leaving instance has goes before everything else, its copies too', () => {
+test('a draining instance’s slots and session replicas move before anything else', () => {
   const { table } = settle(undefined, members('a', 'b', 'c'));
   const participants = states(participant('a', 'leaving'), ...['b', 'c', 'd'].map((id) => participant(id)));
   const { changes } = settle(table, participants);
@@ -259,7 +259,7 @@ test('what a leaving instance has goes before everything else, its copies too', 
   assert.ok(changes.length > 6);
 });
 
-test('a silent owner is replaced by who has everything, and by nobody else', () => {
+test('an unresponsive owner is only replaced by a backup owner that has all its sessions', () => {
   const { table } = settle(undefined, members('a', 'b'));
   const silent = participant('a', 'silent');
   const change = nextChange(situation(table, states(silent, participant('b'))));
@@ -273,14 +273,14 @@ test('a silent owner is replaced by who has everything, and by nobody else', () 
   }
 });
 
-test('an owner that is alone is not replaced before it has ended', () => {
+test('a sole owner is not replaced until it has exited', () => {
   const { table } = settle(undefined, members('a'));
   const silent = states(participant('a', 'silent'), participant('b'));
   assert.equal(nextChange(situation(table, silent))?.kind, undefined);
   assert.equal(nextChange(situation(table, members('b')))?.kind, 'publish');
 });
 
-test('a silent second owner may be all that is left of sessions: it is waited for', () => {
+test('an unresponsive backup owner may hold the last copy of sessions, so it is waited for', () => {
   const { table } = settle(undefined, members('a', 'b'));
   const left = states(participant('b', 'silent'), participant('c'));
   const change = nextChange(situation(table, left));
@@ -289,7 +289,7 @@ test('a silent second owner may be all that is left of sessions: it is waited fo
     assert.ok(Object.values(assignmentOf(change.table, slot)).includes('b/1'), `slot ${slot}`);
 });
 
-test('a hand-over that was left half done is called off by an epoch of its own', () => {
+test('an unfinished handoff is cancelled with its own epoch', () => {
   const { table } = settle(undefined, members('a', 'b'));
   const change = nextChange(situation(table, members('a', 'b'), { isFrozen: true }));
   assert.equal(change?.kind, 'publish');
@@ -297,13 +297,13 @@ test('a hand-over that was left half done is called off by an epoch of its own',
   assert.deepEqual(change.table.terms, table.terms);
 });
 
-test('an epoch that somebody knows already never comes to mean another table', () => {
+test('an epoch that an instance already knows is never reused for another table', () => {
   const change = nextChange(situation(undefined, members('a', 'b'), { after: 41 }));
   assert.equal(change?.kind, 'publish');
   assert.equal(change.table.epoch, 42);
 });
 
-test('slots that are too busy are left for later', () => {
+test('slots that are too busy are postponed', () => {
   const { table } = settle(undefined, members('a', 'b'));
   const more = members('a', 'b', 'c');
   const first = nextChange(situation(table, more));
@@ -313,12 +313,12 @@ test('slots that are too busy are left for later', () => {
   assert.ok(!next.slots.some((slot) => first.slots.includes(slot)));
 });
 
-test('with nobody left the table stays', () => {
+test('with no instance left the table stays', () => {
   const { table } = settle(undefined, members('a', 'b'));
   assert.equal(nextChange(situation(table, new Map()))?.kind, undefined);
 });
 
-test('after whatever has happened everything comes to rest, even, with copies', () => {
+test('after any history the table settles, with even shares and backup owners', () => {
   const event = fc.record({
     kind: fc.constantFrom('add', 'leave', 'die', 'fall silent'),
     pick: fc.nat(100),
@@ -345,7 +345,7 @@ test('after whatever has happened everything comes to rest, even, with copies', 
           table = next;
         }
       });
-      // Sooner or later it is known of everyone that fell silent.
+      // Every unresponsive instance is eventually known to have exited.
       for (const [id, { state }] of all) if (state === 'silent') all.delete(id);
       table = settle(table, all).table;
       checkAtRest(table, all);

@@ -37,13 +37,13 @@ async function instance(answer: RequestListener): Promise<AsyncDisposable & { li
   };
 }
 
-/** A clock that a test sets. */
+/** Returns a clock that the test sets. */
 function clock(): { now: () => number; at: number } {
   const time = { at: 0, now: () => time.at };
   return time;
 }
 
-/** The first answer that comes within the time that a round has for it. */
+/** Returns the first response that arrives within a poll's waiting time. */
 async function hearAnswer(watch: SessionWatch, listened: Listened): Promise<Heard | undefined> {
   for (;;) {
     const heard = await hear(watch, listened);
@@ -55,7 +55,7 @@ async function hear(watch: SessionWatch, listened: Listened): Promise<Heard | un
   return (await watch.listen([listened])).get(listened.id);
 }
 
-test('an instance is asked with its token, and its answer is known', async () => {
+test('an instance is polled with its token, and its response is recorded', async () => {
   const seen: (string | undefined)[] = [];
   await using one = await instance((request, response) => {
     seen.push(request.headers.authorization);
@@ -66,7 +66,7 @@ test('an instance is asked with its token, and its answer is known', async () =>
   assert.deepEqual([...new Set(seen)], ['Bearer secret of the tests']);
 });
 
-test('one that does not answer holds nobody up, and is silent after a while', async () => {
+test('an instance that does not respond delays no other, and counts as unresponsive after a while', async () => {
   await using one = await instance(() => undefined);
   const time = clock();
   const watch = new SessionWatch(time.now);
@@ -79,7 +79,7 @@ test('one that does not answer holds nobody up, and is silent after a while', as
   assert.deepEqual(await hear(watch, one.listened), { isSilent: true, silentFor: 1_000 });
 });
 
-test('who was not asked for long is not silent for that', async () => {
+test('an instance is not unresponsive just because it was not polled for a long time', async () => {
   await using one = await instance(() => undefined);
   const time = clock();
   const watch = new SessionWatch(time.now);
@@ -88,7 +88,7 @@ test('who was not asked for long is not silent for that', async () => {
   assert.deepEqual(await hear(watch, one.listened), { isSilent: false });
 });
 
-test('a process that was too busy to ask takes nobody for silent whom it has asked once or twice', async () => {
+test('a watch that was too busy to poll declares no instance unresponsive after only one or two polls', async () => {
   await using one = await instance(() => undefined);
   const time = clock();
   const watch = new SessionWatch(time.now);
@@ -98,7 +98,7 @@ test('a process that was too busy to ask takes nobody for silent whom it has ask
   assert.deepEqual(silences, [false, false, false, false, true, true]);
 });
 
-test('time without a processor is not held against an instance, up to a limit', async () => {
+test('CPU starvation is not held against an instance, up to a limit', async () => {
   await using one = await instance((_, response) => void response.end('no answer'));
   const time = clock();
   const watch = new SessionWatch(time.now);
@@ -120,7 +120,7 @@ test('time without a processor is not held against an instance, up to a limit', 
   assert.equal(await silentFrom((at) => at), 15_500, 'it never gets one');
 });
 
-test('another life of an instance has not said anything yet', async () => {
+test('a new run of an instance starts without a response', async () => {
   let isAnswering = true;
   await using one = await instance((_, response) => {
     if (isAnswering) response.end(JSON.stringify(STATE));
@@ -131,12 +131,12 @@ test('another life of an instance has not said anything yet', async () => {
   assert.deepEqual(await hear(watch, { ...one.listened, life: '2' }), { isSilent: false });
 });
 
-test('what is no answer of the protocol is none', async () => {
+test('an invalid response counts as none', async () => {
   await using one = await instance((_, response) => void response.end('{"epoch":"three"}'));
   assert.deepEqual(await hear(new SessionWatch(), one.listened), { isSilent: false });
 });
 
-test('that nobody listens is known at once', async () => {
+test('a refused connection is reported immediately', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
@@ -149,13 +149,13 @@ test('that nobody listens is known at once', async () => {
   assert.deepEqual(heard.get('a'), { isSilent: false, isRefused: true });
 });
 
-/** An instance that says `said()` and whose table is of epoch `shown()`. */
+/** Returns an instance that reports the epoch `said()` and holds a table of epoch `shown()`. */
 function saying(said: () => number, shown: () => number): RequestListener {
   return ({ url }, response) =>
     void response.end(JSON.stringify(url === '/table' ? { epoch: shown() } : { ...STATE, epoch: said() }));
 }
 
-test('one that says to know a table that it cannot show is silent until it says the truth', async () => {
+test('an instance that claims a table that it cannot show is unresponsive until it reports the truth', async () => {
   let said = 3;
   await using one = await instance(
     saying(
@@ -178,7 +178,7 @@ test('one that says to know a table that it cannot show is silent until it says 
   });
 });
 
-test('one that takes no newer table for long is silent until it has one', async () => {
+test('an instance that accepts no newer table for a long time is unresponsive until it does', async () => {
   let said = 3;
   await using one = await instance(
     saying(

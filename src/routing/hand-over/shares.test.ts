@@ -18,7 +18,7 @@ function counts({ owners, members }: Draft): number[] {
   return members.map((_, place) => owners.filter((owner) => owner === place).length);
 }
 
-test('what nobody owns is dealt out evenly, to those first who own less', () => {
+test('unowned slots are assigned evenly, first to the members that own fewer', () => {
   const draft = draftFor(3);
   draft.owners.fill(0, 0, 30_000);
   fill(draft.owners, [0, 1, 2], [...draft.owners.keys()].slice(30_000));
@@ -26,7 +26,7 @@ test('what nobody owns is dealt out evenly, to those first who own less', () => 
   assert.ok(!draft.owners.includes(NOBODY));
 });
 
-test('moves end with even shares, and no slot moves that need not', () => {
+test('moves end with even shares, and no slot moves unnecessarily', () => {
   const sizes = fc.array(fc.nat(100), { minLength: 2, maxLength: 5 });
   fc.assert(
     fc.property(sizes, fc.integer({ min: 2_001, max: 22_000 }), fc.nat(4), (weights, atATime, leaver) => {
@@ -49,7 +49,7 @@ test('moves end with even shares, and no slot moves that need not', () => {
       for (;;) {
         const move = chooseMove(draft, shares, { givers: places, postponed: new Set() });
         if (move === undefined) break;
-        // A hand-over may end early.
+        // A handoff may stop early.
         const slots = move.slots.slice(0, atATime);
         moved += slots.length;
         for (const slot of slots) draft.owners[slot] = move.to;

@@ -18,7 +18,7 @@ function refusal(chain: string, key: string): string {
   return '';
 }
 
-test('certificate and key become one text without empty lines or what stands between the blocks', () => {
+test('the certificate and key become one text, without empty lines or text between the blocks', () => {
   const chain = `subject=one\r\n\r\n${one.certificate.replaceAll('\n', '\r\n')}\n\nissuer=two\n${other.certificate}\n\n`;
   const { pem, expires } = readCertificate(chain, `\n${one.key}\n`, SOURCE);
   assert.equal(pem, one.certificate + other.certificate + one.key);
@@ -32,7 +32,7 @@ test('a key of another certificate is refused by name', () => {
   );
 });
 
-test('what is no certificate or no key is refused without a word of it', () => {
+test('an invalid certificate or key is rejected without being quoted', () => {
   const broken = one.key.replace(/\n.{20}/, '\nAAAA');
   const cases: [chain: string, key: string, word: string][] = [
     ['', one.key, 'tls.crt is not a certificate in PEM'],
@@ -48,11 +48,11 @@ test('what is no certificate or no key is refused without a word of it', () => {
   }
 });
 
-test('more than HAProxy takes in a command is refused', () => {
+test('a certificate that is too large for an HAProxy command is rejected', () => {
   assert.match(refusal(one.certificate.repeat(40), one.key), /HAProxy takes 15000/);
 });
 
-test('that a certificate ends is said two weeks before, and after', () => {
+test('a certificate’s expiry is reported from two weeks before', () => {
   const { expires } = readCertificate(other.certificate, other.key, SOURCE);
   assert.equal(expiryWarning({ pem: '', expires }, expires - 15 * DAY), undefined);
   assert.match(expiryWarning({ pem: '', expires }, expires - 2.5 * DAY) ?? '', /expires on .*, in 2\.5 days/);

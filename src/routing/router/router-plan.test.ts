@@ -11,7 +11,7 @@ const PLACES = {
   replaced: [{ ...SERVER, process: 2, draining: false }],
 };
 
-/** The plan for each of `PLACES`, in their order. */
+/** Returns the plan for each of `PLACES`, in order. */
 function plans(state: WantedServer['state'] | undefined, isStateful: boolean): string[] {
   return Object.values(PLACES).map((present) => {
     const wanted = state === undefined ? [] : [{ ...SERVER, state }];
@@ -20,17 +20,17 @@ function plans(state: WantedServer['state'] | undefined, isStateful: boolean): s
   });
 }
 
-test('a ready server is added, or opened again; another process of its name is removed first', () => {
+test('a ready server is added or re-enabled, and another process with its name is removed first', () => {
   for (const isStateful of [false, true])
     assert.deepEqual(plans('ready', isStateful), ['add', '', 'undrain', 'add', 'remove']);
 });
 
-test('a stateless server that leaves is drained once, and a stateful one stays open for its users', () => {
+test('a draining stateless server is drained once, and a stateful one stays enabled for its users', () => {
   assert.deepEqual(plans('drain', false), ['', 'drain', '', 'drain', 'remove']);
   assert.deepEqual(plans('drain', true), plans('ready', true));
 });
 
-test('a server that is to stay unchanged is neither added nor opened, and one that is not wanted is removed', () => {
+test('an unchanged server is neither added nor enabled, and an undesired one is removed', () => {
   for (const isStateful of [false, true]) {
     assert.deepEqual(plans('unchanged', isStateful), ['', '', '', '', 'remove']);
     assert.deepEqual(plans(undefined, isStateful), ['', 'remove', 'remove', 'remove', 'remove']);

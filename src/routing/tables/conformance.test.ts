@@ -1,7 +1,7 @@
 /**
- * What every owner table keeps to, and the bounds that each algorithm sets itself, over random histories
- * of members that come, go and change their weights. The bounds of the random ones are so wide that one
- * in a million shares would break them, and the histories are the same in each run.
+ * The contract of every owner table, and each algorithm's own bounds, over random histories in which members are added,
+ * removed and reweighted. The bounds of the randomized algorithms are so wide that only one share in a million would
+ * break them, and the histories are the same in every run.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -11,7 +11,7 @@ import { SLOTS } from '../../protocol/slot.ts';
 import { OWNER_TABLES } from './make-table.ts';
 import { alike, GREATEST_WEIGHT, type MakeTable, type Member } from './member.ts';
 
-/** Each of them makes some ten changes. */
+/** Each history has about ten changes. */
 const HISTORIES = Number(process.env['HOLDFAST_TABLE_HISTORIES'] ?? 4);
 const SEED = 5;
 
@@ -21,11 +21,11 @@ interface Change {
 }
 
 interface Bounds {
-  /** The least and the most slots that a member may have. */
+  /** The fewest and the most slots that a member may have. */
   readonly share: (member: Member, members: readonly Member[]) => readonly [least: number, most: number];
   /**
-   * How many slots may move beyond those that must: from members that went or weigh less in proportion, or
-   * to members that came or weigh more.
+   * The allowed number of unnecessary moves. A move is necessary if it is from a member that was removed or lost
+   * relative weight, or to one that was added or gained it.
    */
   readonly extraMoves: (change: Change) => number;
 }
@@ -34,7 +34,7 @@ const sumOf = (members: readonly Member[]): number => members.reduce((sum, { wei
 const exactShare = ({ weight }: Member, members: readonly Member[]): number =>
   (SLOTS * weight) / sumOf(members);
 
-/** One in a million is beyond it: e^-14. */
+/** The bounds are exceeded with a probability of e^-14, about one in a million. */
 const RARE = 14;
 
 /** Bernstein's bound for the number of slots won in independent draws. */
@@ -43,11 +43,11 @@ function binomial(expected: number): readonly [number, number] {
   return [expected - width, expected + width + RARE / 3];
 }
 
-/** Four points for each whole hash. */
+/** Each hash gives four points. */
 const pointsOf = (member: Member, members: readonly Member[]): number =>
   4 * Math.floor((40 * members.length * member.weight) / sumOf(members));
 
-/** A sum of `points` gaps that are nearly exponential (the sub-gamma bound), and a slot's place in each. */
+/** A share is a sum of `points` nearly exponential gaps (the sub-gamma bound), plus the rounding to slots in each. */
 function gaps(member: Member, members: readonly Member[]): readonly [number, number] {
   const points = pointsOf(member, members);
   if (points === 0) return [0, 0];
@@ -59,7 +59,7 @@ function gaps(member: Member, members: readonly Member[]): readonly [number, num
   return [expected * (1 - width) - rounding, most];
 }
 
-/** By how many points the ring changes that would not have to: the average weight is another one. */
+/** Returns the number of points that change only because the average weight has changed. */
 function shiftedPoints({ before, after }: Change): number {
   const now = new Map(after.map((member) => [member.id, member]));
   return before.reduce((sum, member) => {
@@ -72,7 +72,7 @@ function shiftedPoints({ before, after }: Change): number {
 const BOUNDS: Readonly<Record<keyof typeof OWNER_TABLES, Bounds>> = {
   steady: {
     share: (member, members) => [exactShare(member, members) - 1, exactShare(member, members) + 1],
-    // steady.test.ts has the least number of moves itself.
+    // steady.test.ts checks the exact minimum.
     extraMoves: ({ before, after }) => before.length + after.length,
   },
   maglev: {
@@ -81,7 +81,7 @@ const BOUNDS: Readonly<Record<keyof typeof OWNER_TABLES, Bounds>> = {
       const exact = exactShare(member, members);
       return [exact - (member.weight * members.length) / sumOf(members) - 1, exact + 2];
     },
-    // The paper gives figures, no bound; 0.6 % of the table is the most that was seen when one member changes.
+    // The paper gives measurements but no bound. The most that was seen for one changed member is 0.6% of the table.
     extraMoves: () => 0.01 * SLOTS,
   },
   ring: {
@@ -99,17 +99,17 @@ const BOUNDS: Readonly<Record<keyof typeof OWNER_TABLES, Bounds>> = {
   },
 };
 
-/** Those of `members` that are not among the others, or weigh less there. */
+/** Returns the ids of `members` that are missing from `others` or have less weight there. */
 function idsAbove(members: readonly Member[], others: readonly Member[]): Set<string> {
   const there = new Map(others.map(({ id, weight }) => [id, weight]));
   return new Set(members.filter(({ id, weight }) => (there.get(id) ?? 0) < weight).map(({ id }) => id));
 }
 
-/** Slots that moved between two members to whom nothing happened. */
+/** Counts the slots that moved between two unchanged members. */
 function needlessMoves(before: OwnerTable, after: OwnerTable, change: Change): number {
   const losers = idsAbove(change.before, change.after);
   const winners = idsAbove(change.after, change.before);
-  // Per owner of the earlier table, what the slot may become: its own number now, or anything.
+  // Maps each earlier owner to what its slots may become: its own new index, or anything.
   const place = new Map(after.owners.map((owner, index) => [owner, index]));
   const kept = before.owners.map((owner) => (losers.has(owner) ? NOBODY : (place.get(owner) ?? NOBODY)));
   const wins = after.owners.map((owner) => winners.has(owner));
@@ -124,7 +124,7 @@ function needlessMoves(before: OwnerTable, after: OwnerTable, change: Change): n
 
 const weights = { equal: fc.constant(1), different: fc.integer({ min: 1, max: GREATEST_WEIGHT }) };
 
-/** Steps of a history: a member comes, goes, or gets another weight. */
+/** Generates the steps of a history: a member is added, removed or reweighted. */
 const steps = (weight: fc.Arbitrary<number>): fc.Arbitrary<readonly (readonly Member[])[]> =>
   fc
     .record({
@@ -191,7 +191,7 @@ for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_T
       });
     }
 
-    test('without members every slot belongs to nobody, and the next members share all of them', () => {
+    test('without members no slot has an owner, and the next members share all of them', () => {
       const before = make(undefined, 'login', alike(names(2)));
       const empty = make(before, 'login', []);
       assert.equal(
@@ -231,7 +231,7 @@ for (const [name, make] of Object.entries(OWNER_TABLES) as [keyof typeof OWNER_T
   });
 }
 
-test('all but steady are the same after any history', () => {
+test('all algorithms except steady are independent of history', () => {
   const members = alike(names(20));
   for (const make of [OWNER_TABLES.maglev, OWNER_TABLES.ring, OWNER_TABLES.rendezvous]) {
     const later = make(make(undefined, 'login', alike(names(33))), 'login', members);
@@ -239,7 +239,7 @@ test('all but steady are the same after any history', () => {
   }
 });
 
-/** The mean square of how far shares are from even, in parts of the even share. */
+/** Returns the mean squared deviation of the shares, relative to an even share. */
 function spread(make: MakeTable, count: number, sets: number): number {
   let sum = 0;
   for (let set = 0; set < sets; set += 1) {
@@ -257,13 +257,13 @@ test('the shares of rendezvous spread as those of a fair draw do', () => {
 });
 
 test('the shares of the ring spread as 160 random points a member do', () => {
-  // A share of the circle has the Beta distribution; a slot's place in an arc adds a sixth of a slot.
+  // A share of the ring has a Beta distribution, and rounding each arc to slots adds a variance of a sixth.
   const fair = 19 / (160 * 20 + 1) + (160 * (1 / 6)) / (SLOTS / 20) ** 2;
   const seen = spread(OWNER_TABLES.ring, 20, 60);
   assert.ok(Math.abs(seen / fair - 1) < 0.15, `${seen} instead of ${fair}`);
 });
 
-test('when the owner of a slot goes in rendezvous, exactly the second choice takes over', () => {
+test('when a slot’s owner is removed in rendezvous, its second choice gets the slot', () => {
   const members = [3, 1, 7, 1, 2, 100].map((weight, n) => ({ id: `login-${n}`, weight }));
   const table = (among: readonly Member[]): OwnerTable => OWNER_TABLES.rendezvous(undefined, 'login', among);
   const duels = members.flatMap((a, n) => members.slice(n + 1).map((b) => table([a, b])));
@@ -281,7 +281,7 @@ test('when the owner of a slot goes in rendezvous, exactly the second choice tak
   }
 });
 
-test('the suite catches a table that is made anew, one that forgets a weight, and one that depends on order', () => {
+test('the suite catches a table that is rebuilt from scratch, one that ignores a weight, and one that depends on order', () => {
   const fails = (make: MakeTable, bounds: Bounds, kind: keyof typeof weights): void =>
     assert.throws(() =>
       fc.assert(

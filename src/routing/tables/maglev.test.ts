@@ -8,20 +8,20 @@ interface Filled {
   readonly size: number;
   readonly offsets: readonly number[];
   readonly skips: readonly number[];
-  /** Slots that each has in the end. */
+  /** The final number of slots of each member. */
   readonly counts: readonly number[];
   readonly slots?: readonly number[];
-  /** Of all slots, joined by commas. */
+  /** The digest of all slots, joined by commas. */
   readonly sha256: string;
 }
 
-/** Made by another implementation; see maglev.go beside it. */
+/** These come from another implementation; see maglev.go next to the file. */
 const FILLED = JSON.parse(
   readFileSync(new URL('../../../test/routing/vectors/maglev.json', import.meta.url), 'utf8'),
 ) as Filled[];
 
 /** Table 1 of the paper: before and after B1 is removed. */
-test('the example of the paper comes out', () => {
+test('the example from the paper is reproduced', () => {
   const [b0, b1, b2] = [
     { offset: 3, skip: 4, weight: 1 },
     { offset: 0, skip: 2, weight: 1 },

@@ -6,7 +6,7 @@ import { alike } from './member.ts';
 
 const members = alike(['login-1', 'login-2', 'login-3']);
 
-test('another kind of table has an epoch of its own, also where nobody moves', () => {
+test('changing the algorithm creates a new epoch, even if no slot moves', () => {
   const ring = makeTable('ring', undefined, 'login', members);
   const steady = makeTable('steady', ring, 'login', members);
   assert.deepEqual([kindOf(ring), ring.epoch, kindOf(steady), steady.epoch], ['ring', 1, 'steady', 2]);

@@ -6,7 +6,7 @@ import type { Member } from './member.ts';
 import { rendezvousTable } from './rendezvous.ts';
 import { inSoak } from '../../../test/support/soak.ts';
 
-/** Who is there at each step of a history, by a choice of weights for six names; 0 is absent. */
+/** The members at each step of a history, as weights for six names. 0 means absent. */
 const histories = fc.array(fc.array(fc.constantFrom(0, 1, 1, 3, 100), { minLength: 6, maxLength: 6 }), {
   minLength: 2,
   maxLength: 6,
@@ -16,7 +16,7 @@ function membersOf(weights: readonly number[]): Member[] {
   return weights.map((weight, n) => ({ id: `login-${n}`, weight })).filter(({ weight }) => weight > 0);
 }
 
-/** Whether `make`, given the table before, comes to the table that it makes from nothing, at every step. */
+/** Asserts that at every step `make` builds the same table from the previous one as from scratch. */
 function agrees(make: typeof rendezvousTable, history: readonly (readonly number[])[]): void {
   let table: OwnerTable | undefined;
   for (const weights of history) {
@@ -27,7 +27,7 @@ function agrees(make: typeof rendezvousTable, history: readonly (readonly number
   }
 }
 
-test('a table made from the one in force is the one made from nothing, whoever came, went or weighs otherwise', () => {
+test('a table derived from the active one equals one built from scratch, after any change of members or weights', () => {
   fc.assert(
     fc.property(histories, (history) => agrees(rendezvousTable, history)),
     { numRuns: inSoak(120, 4), seed: 7, endOnFailure: true },
@@ -45,7 +45,7 @@ test('a table of another kind, and one that names its owners in another order, l
     assert.equal(movedSlots(rendezvousTable(before, 'login', membersOf([1, 3, 0, 1, 1, 1])), after), 0);
 });
 
-test('the comparison catches a table that follows from weights that were not remembered', () => {
+test('the comparison catches a table that is derived from forgotten weights', () => {
   const forgetful: typeof rendezvousTable = (before, service, members) => {
     const { weights: _, ...table } = rendezvousTable(before, service, members);
     return table;

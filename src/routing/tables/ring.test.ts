@@ -8,11 +8,11 @@ import { ringPoints, ringTable } from './ring.ts';
 
 interface Ring {
   readonly weights: Readonly<Record<string, number>>;
-  /** Ascending, per member. */
+  /** Each member's points in ascending order. */
   readonly points: Readonly<Record<string, readonly number[]>>;
 }
 
-/** Made by uhashring; see ring.py beside it. */
+/** These come from uhashring; see ring.py next to the file. */
 const RINGS = JSON.parse(
   readFileSync(new URL('../../../test/routing/vectors/ring.json', import.meta.url), 'utf8'),
 ) as Ring[];
@@ -31,7 +31,7 @@ test('the points are those of another ketama, for equal and for different weight
   }
 });
 
-test('a slot belongs to the first of those points at or after its place, behind the last to the first', () => {
+test('a slot belongs to the first point at or after its position, wrapping around at the end', () => {
   for (const ring of RINGS) {
     const all = Object.entries(ring.points)
       .flatMap(([id, points]) => points.map((point) => ({ id, point })))

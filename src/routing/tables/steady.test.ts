@@ -12,7 +12,7 @@ const names = (count: number): string[] => Array.from({ length: count }, (_, n) 
 const held = (table: OwnerTable | undefined, { id }: Member): number =>
   table === undefined ? 0 : (slotCounts(table)[table.owners.indexOf(id)] ?? 0);
 
-/** All ways to choose `count` of `items`. */
+/** Returns all ways to choose `count` of `items`. */
 function choices<Item>(items: readonly Item[], count: number): Item[][] {
   if (count === 0) return [[]];
   const [first, ...others] = items;
@@ -20,10 +20,7 @@ function choices<Item>(items: readonly Item[], count: number): Item[][] {
   return [...choices(others, count - 1).map((chosen) => [first, ...chosen]), ...choices(others, count)];
 }
 
-/**
- * The fewest slots that have another owner in any table with exact shares, rounded up or down: what members
- * have above their share and what nobody has, for the best of all ways to round.
- */
+/** Returns the fewest moves that reach exact shares: the surplus and unowned slots, for the best way of rounding. */
 function fewestMoves(before: OwnerTable | undefined, members: readonly Member[]): number {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   const lower = members.map(({ weight }) => Math.floor((SLOTS * weight) / sum));
@@ -40,7 +37,7 @@ function fewestMoves(before: OwnerTable | undefined, members: readonly Member[])
   return unowned + Math.min(...surpluses);
 }
 
-/** What is wrong with `after` as the next table; empty when nothing is. */
+/** Lists what is wrong with `after` as the next table. */
 function violations(before: OwnerTable | undefined, after: OwnerTable, members: readonly Member[]): string[] {
   const sum = members.reduce((total, { weight }) => total + weight, 0);
   const found: string[] = [];
@@ -82,24 +79,24 @@ for (const [kind, members] of Object.entries({ equal, different: weighted })) {
   });
 }
 
-/** Slots that have another owner than the one before. */
+/** Counts the slots whose owner differs from the previous slot's. */
 function stretches({ slots }: OwnerTable): number {
   return slots.filter((owner, slot) => owner !== slots[slot - 1]).length;
 }
 
-test('each member has one stretch of the first table, and who comes gets one of each at most', () => {
+test('each member has one range in the first table, and a new member gets at most one range from each', () => {
   const before = steadyTable(undefined, 'login', alike(names(5)));
   assert.equal(stretches(before), 5);
   assert.ok(stretches(steadyTable(before, 'login', alike(names(6)))) <= 5 + 5);
 });
 
-test('the table stays in few stretches however often instances come and go', () => {
+test('the table stays in few ranges however often instances come and go', () => {
   const counts = fc.array(fc.integer({ min: 1, max: 10 }), { minLength: 30, maxLength: 30 });
   fc.assert(
     fc.property(counts, fc.boolean(), (history, isReplaced) => {
       let table: OwnerTable | undefined;
       history.forEach((count, n) => {
-        // A release replaces all of them, one after the other.
+        // A rolling release replaces all instances, one at a time.
         const ids = names(10).map((id, index) => (isReplaced && index < n % 10 ? `${id}-new` : id));
         table = steadyTable(table, 'login', alike(ids.slice(0, count)));
       });
@@ -109,7 +106,7 @@ test('the table stays in few stretches however often instances come and go', () 
   );
 });
 
-test('with more instances than slots for their weights, the least get none and every slot is owned', () => {
+test('with more instances than their weights leave slots for, the lightest get none and every slot is owned', () => {
   const members = names(2_000).map((id, n) => ({ id, weight: n === 0 ? 1 : 100 }));
   const table = steadyTable(undefined, 'login', members);
   assert.equal(held(table, { id: 'login-1', weight: 1 }), 0);
@@ -117,7 +114,7 @@ test('with more instances than slots for their weights, the least get none and e
   assert.equal(steadyTable(table, 'login', members), table);
 });
 
-test('the checker catches a table that is built anew each time, and one that is left uneven', () => {
+test('the checker catches a table that is rebuilt each time, and one that is left uneven', () => {
   const anew: MakeTable = (previous, service, members) => {
     const owners = members.map(({ id }) => id).toSorted();
     const slots = Uint16Array.from({ length: SLOTS }, (_, slot) => slot % owners.length);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { xxh64 } from './xxh64.ts';
 
-/** Made by xxhash on PyPI, which wraps the reference implementation: length, seed, hash. */
+/** Length, seed and hash, computed with xxhash from PyPI, which wraps the reference implementation. */
 const HASHES: readonly (readonly [length: number, seed: bigint, hash: string])[] = [
   [0, 0n, 'ef46db3751d8e999'],
   [0, 1n, 'd5afba1336a3be4b'],
@@ -32,7 +32,7 @@ const HASHES: readonly (readonly [length: number, seed: bigint, hash: string])[]
   [257, 1n, '63344bb79fd7daf2'],
 ];
 
-test('hashes are those of the reference implementation, for every way through the algorithm', () => {
+test('hashes match the reference implementation on every code path', () => {
   for (const [length, seed, hash] of HASHES) {
     const bytes = Uint8Array.from({ length }, (_, n) => n * 131 + length);
     assert.equal(xxh64(bytes, seed).toString(16).padStart(16, '0'), hash, `${length} bytes, seed ${seed}`);

@@ -5,7 +5,7 @@ import { SPEC_RULES } from './spec-rules.ts';
 import { specSchema } from './spec-schema.ts';
 import { structuralSchema } from './structural-schema.ts';
 
-/** Every schema inside `schema`, itself included, by the path of what it is about. */
+/** Returns `schema` and every schema inside it, with their paths. */
 function schemasIn(schema: unknown, path: string): [path: string, schema: unknown][] {
   const below = [
     ...entriesOf(valueAt(schema, 'properties')),
@@ -18,7 +18,7 @@ function schemasIn(schema: unknown, path: string): [path: string, schema: unknow
   return [[path, schema], ...inner];
 }
 
-test('names of keys become a rule', () => {
+test('constraints on key names become a rule', () => {
   const names = { type: 'string', pattern: '^[a-z\\d]+$', maxLength: 9 };
   const schema = { type: 'object', propertyNames: names, additionalProperties: { type: 'string' } };
   assert.deepEqual(structuralSchema(schema, {}), {
@@ -33,7 +33,7 @@ test('names of keys become a rule', () => {
   });
 });
 
-test('conditions become rules in words', () => {
+test('key conditions become rules with readable messages', () => {
   const rulesOf = (condition: object): unknown =>
     valueAt(structuralSchema({ type: 'object', ...condition }, {}), 'x-kubernetes-validations');
   assert.deepEqual(
@@ -55,7 +55,7 @@ test('conditions become rules in words', () => {
   ]);
 });
 
-test('a default becomes a word, so that what is stored is what was written', () => {
+test('a default moves into the description, so that the stored spec is what was written', () => {
   assert.deepEqual(structuralSchema({ type: 'integer', description: 'How many.', default: 2 }, {}), {
     type: 'integer',
     description: 'How many. Default: 2.',
@@ -63,7 +63,7 @@ test('a default becomes a word, so that what is stored is what was written', () 
   assert.ok(!JSON.stringify(specSchema()).includes('"default"'));
 });
 
-test('every field has a type and a word, and nothing that Kubernetes refuses', () => {
+test('every field has a type and a description, and no keyword that Kubernetes rejects', () => {
   const refused = ['$ref', 'oneOf', 'anyOf', 'allOf', 'not', 'propertyNames', 'title', '$schema', 'default'];
   for (const [path, schema] of schemasIn(specSchema(), '')) {
     assert.equal(typeof valueAt(schema, 'type'), 'string', path);
@@ -76,7 +76,7 @@ test('every field has a type and a word, and nothing that Kubernetes refuses', (
   }
 });
 
-test('every rule is about something that the schema has', () => {
+test('every rule refers to a path that the schema has', () => {
   const paths = new Set(schemasIn(specSchema(), '').map(([path]) => path));
   for (const path of Object.keys(SPEC_RULES)) assert.ok(paths.has(path), path);
 });

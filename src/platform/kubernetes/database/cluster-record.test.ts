@@ -31,13 +31,13 @@ function change(objects: readonly KubeObject[], more: Partial<RecordInput> = {})
   return recordChange({ ...ref, view, object: own, memory: {}, stamp: undefined, ...more });
 }
 
-/** The record that is written; undefined when nothing is. */
+/** Returns the record that is written, or undefined if none is. */
 function written(objects: readonly KubeObject[], more: Partial<RecordInput> = {}): unknown {
   const text = valueAt(change([SECRET, ...objects], more), 'data', 'record.json');
   return typeof text === 'string' ? JSON.parse(text) : undefined;
 }
 
-test('the record follows the stamp of the agent, but never back or to another database', () => {
+test('the record follows the agent’s stamp, but never backwards or to another database', () => {
   assert.equal(written([]), null);
   for (const before of [null, EXISTED, acceptance('h'), { ...STAMP, epoch: 4 }])
     assert.deepEqual(written([stored(before)], { stamp: STAMP }), STAMP);
@@ -52,7 +52,7 @@ test('an acceptance ends when the server is ready, also without a report of its 
   assert.deepEqual(written([stored(acceptance('h')), pod]), { ...STAMP, epoch: 1 });
 });
 
-test('without a record, what the App remembers or reports says that the database has existed', () => {
+test('without a record, the App’s state and status show that the database has existed', () => {
   const status = { database: { topology: 'single', state: 'ready' } };
   for (const more of [
     { memory: { accepted: app } },
@@ -63,7 +63,7 @@ test('without a record, what the App remembers or reports says that the database
   assert.equal(written([stored(null)], { memory: { inForce: app } }), undefined);
 });
 
-test('the record of members is that of their lease, once the primary is ready', () => {
+test('with several servers the record follows the lease, once the primary is ready', () => {
   const lease = { ...NO_LEASE, primary: 'shop-database-1', state: 'active', history: 'm', epoch: 2 };
   const members = (status: string): KubeObject[] => [
     stored(STAMP),

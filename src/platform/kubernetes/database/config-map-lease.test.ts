@@ -14,7 +14,7 @@ interface Patch {
 /** An API server with one ConfigMap. */
 class Server {
   map: ConfigMap | undefined = mapOf(1, {});
-  /** What becomes of the answer to the next change. */
+  /** What happens to the next write and its response. */
   next: 'answered' | 'lost' | 'not-sent' = 'answered';
   readonly #listeners = new Set<() => void>();
 
@@ -34,7 +34,7 @@ class Server {
     return new ConfigMapLease({ client, watched, namespace: 'shop', name: 'shop-database' });
   }
 
-  /** Somebody removes it, and the controller makes an empty one. */
+  /** Simulates that the ConfigMap is deleted and the controller creates an empty one. */
   empty(): void {
     this.map = mapOf(Number(this.map?.metadata.resourceVersion) + 1, {});
     for (const tell of this.#listeners) tell();
@@ -59,7 +59,7 @@ function mapOf(version: number, data: Readonly<Record<string, string>>): ConfigM
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
 }
 
-test('of two members that change the same lease one succeeds, and the other one is told', async () => {
+test('of two members that change the same lease, one succeeds and the other learns that it failed', async () => {
   const server = new Server();
   const [one, other] = [server.lease(), server.lease()];
   const before = await one.read(signal);
@@ -78,7 +78,7 @@ test('of two members that change the same lease one succeeds, and the other one 
   );
 });
 
-test('a change whose answer was lost counts, and one that never arrived is made again', async () => {
+test('a change whose response was lost counts, and one that never arrived is repeated', async () => {
   for (const next of ['lost', 'not-sent'] as const) {
     const server = new Server();
     const member = server.lease();
@@ -91,7 +91,7 @@ test('a change whose answer was lost counts, and one that never arrived is made 
   }
 });
 
-test('another member telling its address is no change of the lease', async () => {
+test('another member publishing its address does not change the lease', async () => {
   const server = new Server();
   const member = server.lease();
   const before = await member.read(signal);

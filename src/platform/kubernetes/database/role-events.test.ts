@@ -9,12 +9,12 @@ const told = (status: 'True' | 'False', message: string): NewCondition[] => [
 const events = (before: NewCondition[], now: NewCondition[]): string[] =>
   roleEvents(before, now).map(({ type, reason, note }) => `${type} ${reason}: ${note}`);
 
-test('each change of roles is an Event, and a warning where nobody could take over any more', () => {
+test('each role change is an Event, and a warning if no standby is left', () => {
   assert.deepEqual(events(told('True', 'a, b'), told('False', 'b')), ['Warning NoStandby: b']);
   assert.deepEqual(events(told('True', 'a, b'), told('True', 'b, c')), ['Normal StandbyReady: b, c']);
 });
 
-test('roles that stay, servers that begin and a single one are no Event', () => {
+test('unchanged roles, a new database and a single server cause no Event', () => {
   assert.deepEqual(events(told('True', 'a, b'), told('True', 'a, b')), []);
   assert.deepEqual(events([], told('False', 'nobody')), []);
   assert.deepEqual(events(told('True', 'a, b'), []), []);

@@ -8,7 +8,7 @@ interface Container {
   readonly env?: readonly { readonly name: string; readonly value?: string }[];
 }
 
-/** What each container is told to listen at, of those that are. */
+/** Returns the listen address of each container that has one. */
 function hosts(ipv6?: boolean): Record<string, string | undefined> {
   const pods = podTemplates(rendered(FULL, ipv6 === undefined ? {} : { ipv6 })).values();
   const containers = [...pods].flatMap(({ spec }) => (spec['containers'] ?? []) as Container[]);
@@ -19,14 +19,14 @@ function hosts(ipv6?: boolean): Record<string, string | undefined> {
   );
 }
 
-test('services and the ledger listen at the addresses that pods of the cluster have', () => {
+test('services and the ledger listen on the cluster’s address family', () => {
   const both = (host: string): object => ({ ledger: host, login: host, pages: host });
   assert.deepEqual(hosts(), both('0.0.0.0'));
   assert.deepEqual(hosts(false), both('0.0.0.0'));
   assert.deepEqual(hosts(true), both('::'));
 });
 
-test('a router listens at both families when its pod has both, whichever is the first', () => {
+test('a router listens on both families when its pod has both, in either order', () => {
   const env = { HOLDFAST_APP: 'shop', POD_NAMESPACE: 'team', POD_NAME: 'r', HOLDFAST_TOKEN_FILE: '/t' };
   const host = (ip: string, ips?: string): string =>
     routerSettings({ ...env, POD_IP: ip, ...(ips === undefined ? {} : { POD_IPS: ips }) }).host;

@@ -1,4 +1,4 @@
-/** What a file means on a machine, it means on a cluster. */
+/** A file must mean the same on Kubernetes as on a machine. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, NAMESPACE, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
@@ -12,7 +12,7 @@ const withService = (more: object): object => ({
   routes: { '/': 'web' },
 });
 
-test('the ledger is started anew when its password changes', () => {
+test('the ledger is restarted when its password changes', () => {
   const podWith = (migrator: string): unknown => {
     const secret = (name: string) => ({
       apiVersion: 'v1',
@@ -26,19 +26,19 @@ test('the ledger is started anew when its password changes', () => {
   assert.notDeepEqual(podWith('b25l'), podWith('dHdv'));
 });
 
-test('every pod may pull from a registry with a login', () => {
+test('every pod gets the image pull secrets', () => {
   const pods = podTemplates(rendered({ ...FULL, imagePullSecrets: [{ name: 'login' }] }));
   assert.ok(pods.has('Deployment shop-ledger'));
   for (const [name, { spec }] of pods) assert.deepEqual(spec['imagePullSecrets'], [{ name: 'login' }], name);
 });
 
-test('routers take up another time for the health check', () => {
+test('routers pick up a new health check timeout', () => {
   const generation = (timeout: string): string =>
     routingStructure(appFromData(withService({ health: { timeout } })), NAMESPACE).generation;
   assert.notEqual(generation('3s'), generation('9s'));
 });
 
-test("no variable is there twice: the file's address for reads wins, and Holdfast's port for sessions", () => {
+test('no variable is set twice: the file’s read URL wins, and so does Holdfast’s session port', () => {
   const env = { DATABASE_READ_URL: { value: 'own' }, HOLDFAST_SESSION_PORT: { value: 'own' } };
   const app = appFromData({
     ...withService({ env, stateful: { key: { header: 'x-user' }, handoff: true } }),

@@ -20,7 +20,7 @@ function setOf(spec: object): string | undefined {
   return command && commandSetOf(app, command);
 }
 
-test('a command migrates in the image of a service, with its environment and an account that may', () => {
+test('a migration command runs in a service’s image and environment, with the migrator’s account', () => {
   const app = appFromData({ ...FULL, migrations: { run: COMMAND, service: 'pages' } });
   const templates = podTemplates(renderedObjects(app, { namespace: 'team', images: IMAGES }));
   const [job = assert.fail('no Job')] = [...templates].filter(([name]) => name.startsWith('Job '));
@@ -33,7 +33,7 @@ test('a command migrates in the image of a service, with its environment and an 
   assert.ok(!JSON.stringify(login.initContainers).includes('wait-for-migrations'));
 });
 
-test('a command runs again for another image and another command, not for anything else', () => {
+test('a command runs again for a new image or command, and for nothing else', () => {
   const set = (migrations: object, over: object = {}): string | undefined =>
     setOf({ ...FULL, migrations, ...over });
   const first = set({ run: COMMAND });

@@ -22,7 +22,7 @@ test('one server of a database may be evicted at a time, and none while the prim
   assert.equal(mayBeEvicted(undefined), 1);
 });
 
-test('members are told the failover timeout only when the file has it', () => {
+test('members get the failover timeout only when the file sets it', () => {
   const objects = (more: object): string => {
     const app = appFromData({ ...FULL, database: { topology: 'galera', ...more } });
     return JSON.stringify(foundation(app, surroundings()));

@@ -28,17 +28,17 @@ const trialOf = (wanted: KubeObject): object | undefined =>
 const containerOf = (job: object | undefined): unknown =>
   valueAt(job, 'spec', 'template', 'spec', 'containers', '0');
 
-test('what takes no more, of the same image, is not tried', () => {
+test('the same image with no more resources needs no preflight', () => {
   assert.equal(trialOf(set('holdfast-database:1', '0.1', '384Mi')), undefined);
   assert.equal(trialOf(set('holdfast-database:1', '50m', '256Mi')), undefined);
 });
 
-test('what takes more is tried with what it takes more than the server that runs', () => {
+test('the preflight requests only the resources beyond those of the running server', () => {
   const container = containerOf(trialOf(set('holdfast-database:1', '1', '1Gi')));
   assert.deepEqual(valueAt(container, 'resources'), { requests: { cpu: '900m', memory: '640Mi' } });
 });
 
-test('another image is tried', () => {
+test('a new image gets a preflight', () => {
   const container = containerOf(trialOf(set('holdfast-database:2', '100m', '384Mi')));
   assert.equal(valueAt(container, 'image'), 'holdfast-database:2');
   assert.deepEqual(valueAt(container, 'resources'), { requests: { cpu: '0', memory: '0' } });

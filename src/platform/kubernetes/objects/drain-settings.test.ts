@@ -12,7 +12,7 @@ const env = {
   HOLDFAST_DRAIN: '10m',
 };
 
-test('what is told by the environment is read', () => {
+test('the settings are read from the environment', () => {
   const { drain, ...rest } = drainSettings(env);
   assert.equal(drain, 600_000);
   assert.deepEqual(rest, {
@@ -24,7 +24,7 @@ test('what is told by the environment is read', () => {
   });
 });
 
-test('the variable that is missing or wrong is named', () => {
+test('a missing or invalid variable is named', () => {
   for (const name of Object.keys(env))
     assert.throws(
       () => drainSettings({ ...env, [name]: '' }),
@@ -33,7 +33,7 @@ test('the variable that is missing or wrong is named', () => {
   assert.throws(() => drainSettings({ ...env, HOLDFAST_DRAIN: 'soon' }), /HOLDFAST_DRAIN is "soon"/);
 });
 
-test('sessions that are handed over have the time, too, in which other users are let go', () => {
+test('with handoff, the release timeout is added to the drain time', () => {
   const sessions = { port: 7071, tokenFile: '/sessions/token' };
   assert.equal(heldBackFor({ drain: 30_000 }), 30_000);
   assert.equal(heldBackFor({ drain: 30_000, sessions }), 40_000);

@@ -1,4 +1,4 @@
-/** What the migrator's pod gives the shadow server that works beside the migrator. */
+/** The resources that the migration pod provides for the shadow database. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
@@ -16,7 +16,7 @@ interface Pod {
   readonly volumes: readonly { readonly name: string; readonly emptyDir?: object }[];
 }
 
-/** Measured: mariadbd with an empty database, and the migrator that waits for it; MiB. */
+/** The measured memory of mariadbd with an empty database, and of the waiting migrator, in MiB. */
 const SHADOW = 86;
 const MIGRATOR = 64;
 
@@ -32,7 +32,7 @@ function mebibytes(text: string): number {
   return Number(number);
 }
 
-test('the migrator may take what it and its shadow need, and the shadow writes to a disk', () => {
+test('the migration pod has enough memory for the migrator and its shadow database, which writes to a disk', () => {
   const { containers, volumes } = podOf('Job ');
   const [migrator] = containers;
   assert.ok(migrator?.name === 'migrate');
@@ -42,14 +42,14 @@ test('the migrator may take what it and its shadow need, and the shadow writes t
   assert.deepEqual(volumes.find((volume) => volume.name === name)?.emptyDir, {});
 });
 
-test('a container that only waits for the migrations asks for no shadow', () => {
+test('a container that only waits for the migrations requests no resources for a shadow database', () => {
   const waiting = podOf('Deployment shop-login').initContainers?.find(
     ({ name }) => name === 'wait-for-migrations',
   );
   assert.ok(mebibytes(waiting?.resources.requests.memory ?? '') <= MIGRATOR);
 });
 
-test('the migrator alone is told of the replicas of an external database, and only a Secret has their URLs', () => {
+test('only the migrator gets the replicas of an external database, and only a Secret has their URLs', () => {
   const url = { value: 'mysql://u:word@elsewhere/db' };
   const environment = (replicas: object): unknown[] => {
     const objects = rendered({ ...FULL, database: { topology: 'external', url, replicas } });

@@ -4,9 +4,9 @@ import { LONGEST_NAMES } from '../../../app/agreement.ts';
 import { FULL, podTemplates, rendered } from '../../../../test/simulation/rendered.ts';
 import type { Manifest } from './manifest.ts';
 
-/** The longest name that the file takes. */
+/** The longest name that the file accepts. */
 const LONGEST_NAME = 40;
-/** What Kubernetes adds to a StatefulSet's name in a label; it shortens those of a Deployment's pods by itself. */
+/** The suffix that Kubernetes adds to a StatefulSet's name in a label. It shortens a Deployment's pod names itself. */
 const REVISION = '-0123456789';
 
 function named(app: string, service: string): Manifest[] {
@@ -24,7 +24,7 @@ test('every name is a DNS label of at most 63 characters, however long those in 
   }
 });
 
-test('every label’s value is one that the API server takes', () => {
+test('every label value is valid for the API server', () => {
   const objects = named('a'.repeat(LONGEST_NAMES - LONGEST_NAME), 's'.repeat(LONGEST_NAME));
   const maps = [
     ...objects.map(({ metadata }) => metadata.labels ?? {}),
@@ -48,7 +48,7 @@ interface Selecting {
   };
 }
 
-test('selectors never change, whatever changes in the file, and select the pods of one part only', () => {
+test('selectors never change with the file, and select the pods of only one component', () => {
   const next = {
     ...FULL,
     services: { login: { ...FULL.services.login, image: 'login:2' }, pages: { image: 'pages:2' } },
@@ -77,7 +77,7 @@ test('selectors never change, whatever changes in the file, and select the pods 
   }
 });
 
-test('no two objects of an application have one name', () => {
+test('no two objects of an application have the same name', () => {
   const names = rendered(FULL).map(({ kind, metadata }) => `${kind} ${metadata.name}`);
   assert.equal(new Set(names).size, names.length);
 });

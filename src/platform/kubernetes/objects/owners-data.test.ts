@@ -9,7 +9,7 @@ import { ownersData } from './owners-data.ts';
 const first = steadyTable(undefined, 'login', alike(['login-a']));
 const second = steadyTable(first, 'login', alike(['login-a', 'login-b']));
 
-test('a table is published with what became of those before it', () => {
+test('a table is published together with its history', () => {
   const before = ownersData(undefined, { table: first, at: 1, reason: '1 owners' });
   const after = ownersData(before, { table: second, at: 2, reason: '2 owners' });
   assert.deepEqual(decodeTableText(after[TABLE_KEY] ?? '').owners, second.owners);
@@ -20,7 +20,7 @@ test('a table is published with what became of those before it', () => {
   ]);
 });
 
-test('what was damaged by hand is as good as none', () => {
+test('corrupt data counts as missing', () => {
   const after = ownersData(
     { [TABLE_KEY]: 'x', [HISTORY_KEY]: '{' },
     { table: second, at: 2, reason: 'anew' },

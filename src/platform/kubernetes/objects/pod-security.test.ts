@@ -47,7 +47,7 @@ const VOLUMES = new Set([
   'secret',
 ]);
 
-/** What the standard does not allow, in words. Of some baseline fields it is enough for us not to use them at all. */
+/** Describes the violations of the standard. Some baseline fields are simply required to be unused. */
 function violations(pod: PodSpec): string[] {
   const { securityContext = {}, initContainers = [], containers = [], volumes = [] } = pod;
   const containersHere = [...initContainers, ...containers];
@@ -64,7 +64,7 @@ function violations(pod: PodSpec): string[] {
 
 function ofContainer({ securityContext: own = {}, ports = [] }: Container, pod: Security): string[] {
   const { capabilities: { add = [], drop = [] } = {} } = own;
-  // What a container says goes before what its pod says.
+  // A container's settings override its pod's.
   const { runAsNonRoot, runAsUser, seccompProfile } = { ...pod, ...own };
   const rules: [string, boolean][] = [
     ['allowPrivilegeEscalation', own.allowPrivilegeEscalation === false],
@@ -103,7 +103,7 @@ for (const migrations of [{ image: 'migrations:1' }, { configMap: 'shop-files' }
   });
 }
 
-test('so does the pod that plays users', () => {
+test('so does the pod that runs virtual users', () => {
   const owner = { apiVersion: 'v1', kind: 'App', name: 'shop', uid: '1' };
   const about = { namespace: 'test', name: 'shop-load', image: 'holdfast:1', pullPolicy: 'Always', owner };
   const [template] = podTemplates([loadJob({ app: appFromData(FULL), ...about })]).values();
@@ -137,7 +137,7 @@ test('the check finds what the standard does not allow', () => {
   ]);
 });
 
-test('pods of Holdfast itself write into volumes only, as a user of their own', () => {
+test('Holdfast’s own pods run as their own user and only write to volumes', () => {
   const templates = podTemplates(rendered(FULL));
   for (const [name, { spec }] of templates) {
     const { initContainers = [], containers = [] } = spec as PodSpec & Record<string, unknown>;
@@ -162,7 +162,7 @@ interface Role {
   }[];
 }
 
-test('only routers and the ledger have rights in the cluster, and only about what is theirs', () => {
+test('only routers and the ledger have RBAC permissions, and only for their own objects', () => {
   const objects = rendered(FULL);
   const withToken = [...podTemplates(objects)].filter(
     ([, { spec }]) => spec['automountServiceAccountToken'] !== false,
@@ -182,7 +182,7 @@ test('only routers and the ledger have rights in the cluster, and only about wha
   assert.ok(!rules.some(({ resources }) => resources.includes('secrets')));
   const maps = rules.find(({ resources }) => resources.includes('configmaps'));
   assert.deepEqual(maps?.resourceNames, ['shop-routing', 'shop-login-owners']);
-  // Its checkpoints, which have to be outside of the database.
+  // The ledger's checkpoints must be stored outside the database.
   assert.deepEqual(
     rulesOf('shop-ledger').map(({ resources, resourceNames }) => [resources, resourceNames]),
     [[['configmaps'], ['shop-ledger']]],

@@ -32,7 +32,7 @@ function tlsSecret(crt: string, key: string): Secret {
   return { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'shop-tls', namespace: NAMESPACE }, data };
 }
 
-test('with HTTPS routers may watch the one Secret, listen at another port, and the Service has 443', () => {
+test('with HTTPS routers may watch that one Secret and listen on another port, and the Service has 443', () => {
   const of = objectsOf(secure({}));
   assert.deepEqual(
     (of('Role')['rules'] as readonly object[]).filter((rule) => JSON.stringify(rule).includes('secrets')),
@@ -57,7 +57,7 @@ test('annotations and the traffic policy are those of the file', () => {
   assert.equal(policyOf(objectsOf(secure({}))('Service')), undefined);
 });
 
-test('trusted proxies are published to the routers, and another list is another structure', () => {
+test('trusted proxies are published to the routers, and changing them changes the structure', () => {
   const structureOf = (router: object): ReturnType<typeof routingStructure> =>
     routingStructure(secure(router), NAMESPACE);
   const trusting = structureOf({ trustedProxies: ['10.0.0.0/8', 'fd00::1'] });
@@ -74,7 +74,7 @@ test('trusted proxies are published to the routers, and another list is another 
     assert.throws(() => secure({ trustedProxies: [wrong] }), /trustedProxies/);
 });
 
-test('without HTTPS routers may read no Secret and nothing of it is there', () => {
+test('without HTTPS routers may read no Secret and have no TLS settings', () => {
   const of = objectsOf(appFromData(FULL));
   for (const kind of ['Role', 'Service', 'Deployment', 'ConfigMap'])
     assert.doesNotMatch(JSON.stringify(of(kind)), /secrets"|https|443/, kind);
@@ -96,7 +96,7 @@ test('users are redirected to the port that they reach, and calls inside the clu
   assert.equal(redirectOf({ tls: { ...HTTPS, redirect: false } }), undefined);
 });
 
-test('another Secret or redirect is another structure, which routers have to take over', () => {
+test('changing the Secret or the redirect changes the structure, so routers reload', () => {
   const structureOf = (router: object): string => routingStructure(secure(router), NAMESPACE).generation;
   const variants = [{}, { tls: { secret: 'other' } }, { tls: { ...HTTPS, redirect: false } }];
   assert.equal(new Set(variants.map(structureOf)).size, variants.length);
@@ -106,7 +106,7 @@ test('another Secret or redirect is another structure, which routers have to tak
 const pair = await makeCertificate('shop');
 const usable = tlsSecret(pair.certificate, pair.key);
 
-test('a Secret that is missing, has no usable certificate, or one that ends soon, is named', async () => {
+test('a Secret that is missing, has no usable certificate, or expires soon is reported', async () => {
   const other = await makeCertificate('other');
   const problem = (found: Secret | undefined, now = Date.now()): string | undefined =>
     certificateProblem(secure({}), (name) => (name === 'shop-tls' ? found : undefined), now);

@@ -9,7 +9,7 @@ const POD = {
   HOLDFAST_TOKEN_FILE: '/token',
 };
 
-test('routers and instances are met in the family that Services have, and users in every one', () => {
+test('routers and instances are reached in the Services’ address family, and users can come in either', () => {
   const cases: readonly (readonly [
     ips: string,
     services: string | undefined,
@@ -19,7 +19,7 @@ test('routers and instances are met in the family that Services have, and users 
     ['10.0.0.7', '10.96.0.1', '10.0.0.7', '0.0.0.0'],
     ['fd00::7', 'fd01::1', 'fd00::7', '::'],
     ['10.0.0.7,fd00::7', '10.96.0.1', '10.0.0.7', '::'],
-    // The order of a pod's addresses is that of its node, and nobody makes it that of Services.
+    // The node determines the order of a pod's addresses, which need not match the family of Services.
     ['10.0.0.7,fd00::7', 'fd01::1', 'fd00::7', '::'],
     ['10.0.0.7', undefined, '10.0.0.7', '0.0.0.0'],
   ];

@@ -30,12 +30,12 @@ function stored(objects: readonly Manifest[]): (name: string) => Secret | undefi
   return (name) => objects.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === name);
 }
 
-/** What each Secret holds that nobody else may see: passwords, tokens, URLs with passwords. */
+/** Returns the confidential values in the Secrets: passwords, tokens, and URLs with passwords. */
 function secretValues(objects: readonly Manifest[]): string[] {
   return [...secretsIn(objects).values()].flatMap((data) => Object.values(data));
 }
 
-test('servers of one database share a certificate, which stays, also with accounts of the user', () => {
+test('the servers of a database share a stable certificate, even with the user’s own accounts Secret', () => {
   const database = { topology: 'replication', existingSecret: 'mine' };
   const users = ['holdfast', 'holdfast-migrator', 'holdfast-service-login', 'holdfast-heartbeat'];
   const replicas = [0, 1, 2].map((n) => `holdfast-replica-shop-database-${n}`);
@@ -77,7 +77,7 @@ test('no secret is anywhere but in Secrets, neither in the clear nor encoded', (
   }
 });
 
-test('the environment names secrets, and holds none', () => {
+test('the environment references secrets and contains none', () => {
   const template = podTemplates(rendered(FULL)).get('Deployment shop-login');
   const containers = template?.spec['containers'] as
     | readonly { env: readonly Record<string, unknown>[] }[]
@@ -103,7 +103,7 @@ test('the environment names secrets, and holds none', () => {
   });
 });
 
-test('what is there stays, and what is new is added', () => {
+test('existing values are kept and new ones are added', () => {
   const first = rendered(FULL);
   const services = { ...FULL.services, chat: { image: 'chat:1', env: { KEY: { generate: 16 } } } };
   const second = rendered(
@@ -120,7 +120,7 @@ test('what is there stays, and what is new is added', () => {
   );
 });
 
-test('passwords and data outlive the App unless told otherwise; what follows from them does not', () => {
+test('passwords and data outlive the App by default, and derived Secrets do not', () => {
   const owned = (deleteData: boolean): string[] =>
     rendered(FULL, { deleteData })
       .filter(({ kind, metadata }) => kind === 'Secret' && metadata.ownerReferences !== undefined)
@@ -136,7 +136,7 @@ test('passwords and data outlive the App unless told otherwise; what follows fro
   ]);
 });
 
-test('a Secret of the user that is missing, or lacks a key, is the user’s to correct', () => {
+test('a user’s Secret that is missing or lacks a key is a user error', () => {
   const app = appFromData({ ...FULL, database: { topology: 'single', existingSecret: 'mine' } });
   assert.throws(
     () => foundation(app, surroundings()),
@@ -156,7 +156,7 @@ test('a Secret of the user that is missing, or lacks a key, is the user’s to c
   );
 });
 
-test('what only a machine has is refused with the way out', () => {
+test('a machine-only source is rejected with the alternative', () => {
   const services = { pages: { image: 'pages:1', env: { KEY: { from: 'SHELL_KEY' } } } };
   assert.throws(
     () => rendered({ ...FULL, services, routes: { '/': 'pages' } }),
@@ -164,7 +164,7 @@ test('what only a machine has is refused with the way out', () => {
   );
 });
 
-test('until a release is in force, what runs keeps its passwords, its URL and its database', () => {
+test('until a release is active, the running one keeps its passwords, URL and database', () => {
   const { login } = FULL.services;
   const inForce = prepared(appFromData(FULL));
   const manifests = inForce.objects.map(({ manifest }) => manifest);
@@ -195,7 +195,7 @@ test('until a release is in force, what runs keeps its passwords, its URL and it
   ]);
 });
 
-test('servers that are to go keep what they know each other by until they have ended', () => {
+test('servers that are being removed keep their accounts and certificate until they have terminated', () => {
   const app = (topology: string): Parameters<typeof rendered>[0] => ({ ...FULL, database: { topology } });
   const before = rendered(app('galera'));
   const keysOf = (objects: readonly Manifest[]): string[] =>

@@ -15,14 +15,14 @@ import type { Manifest } from './manifest.ts';
 import { routingStructure } from './routing-structure.ts';
 import { inSoak } from '../../../../test/support/soak.ts';
 
-/** A change of the file or of what surrounds it. */
+/** A change to the file or to the render context. */
 interface Change {
   readonly login?: object;
   readonly spec?: object;
   readonly context?: Partial<Surroundings>;
 }
 
-/** The objects after a change, where those before it are deployed. */
+/** Returns the objects after a change, given that `before` is deployed. */
 function changed(before: readonly Manifest[], { login = {}, spec = {}, context = {} }: Change): Manifest[] {
   const services = { ...FULL.services, login: { ...FULL.services.login, ...login } };
   const found = (kind: string, name: string): Manifest | undefined =>
@@ -41,7 +41,7 @@ function template(objects: readonly Manifest[], name = 'login'): PodTemplate | u
   return podTemplates(objects).get(`Deployment shop-${name}`);
 }
 
-/** What is deployed once the Secrets are there and nothing is due any more. */
+/** Returns the deployed objects once the Secrets exist and everything is reconciled. */
 function deployed(): Manifest[] {
   const first = rendered(FULL);
   return changed(first, {});
@@ -116,7 +116,7 @@ test('any mix of changes replaces instances exactly when one of them is the serv
         }),
         { login: {}, spec: {}, context: {} },
       );
-      // A later change of the same key takes an earlier one back.
+      // A later change to the same key overrides an earlier one.
       const isOwn = mix.some(([what, { login = {} }]) => {
         const stands = Object.entries(login).every(
           ([key, value]) => (all.login as Record<string, unknown>)[key] === value,
@@ -133,7 +133,7 @@ test('any mix of changes replaces instances exactly when one of them is the serv
   );
 });
 
-test('a rotated secret replaces the instances that have it, and says nothing of what it is', () => {
+test('a rotated secret replaces the instances that use it, without revealing its value', () => {
   const before = deployed();
   const after = changed(before, {
     context: { secret: (name) => (name === 'mail' ? secret('bmV3') : stored(before, name)) },
@@ -142,7 +142,7 @@ test('a rotated secret replaces the instances that have it, and says nothing of 
   assert.deepEqual(template(after, 'pages'), template(before, 'pages'));
 });
 
-test('before anything is in force, instances wait for the set that is wanted, not for one that failed', () => {
+test('before any release is active, instances wait for the desired set, not for one that failed', () => {
   const migrations = { image: 'migrations:2' };
   const filesOf = (isInForce: boolean): unknown => {
     const after = changed(deployed(), { spec: { migrations }, context: { isInForce } });
@@ -151,7 +151,7 @@ test('before anything is in force, instances wait for the set that is wanted, no
   assert.deepEqual([filesOf(false), filesOf(true)], ['migrations:2', 'migrations:1']);
 });
 
-test('an instance that is replaced anyway gets what Holdfast adds as it is by now', () => {
+test('an instance that is replaced anyway gets the current injected containers', () => {
   const before = deployed();
   const images = { ...IMAGES, holdfast: 'holdfast:2', database: 'holdfast-database:2' };
   const after = changed(before, { login: { image: 'login:2' }, context: { images } });
@@ -162,7 +162,7 @@ test('an instance that is replaced anyway gets what Holdfast adds as it is by no
   );
 });
 
-test('an autoscaler’s number is its own once there is something to scale', () => {
+test('the autoscaler owns the replica count once the Deployment exists', () => {
   const replicas = (objects: readonly Manifest[], name: string): unknown => {
     const found = objects.find(({ kind, metadata }) => kind === 'Deployment' && metadata.name === name);
     return (found?.['spec'] as { replicas?: number } | undefined)?.replicas;
@@ -175,7 +175,7 @@ test('an autoscaler’s number is its own once there is something to scale', () 
   assert.equal(scaler?.metadata.name, 'shop-pages');
 });
 
-test('a worker gets no address, no requests and no questions, and may finish its work', () => {
+test('a worker gets no Service, requests or probes, and has time to finish its work', () => {
   const mail = { image: 'mail:1', port: 'none', stop: '1m' };
   const spec = { ...FULL, services: { ...FULL.services, mail } };
   const objects = rendered(spec);
@@ -195,7 +195,7 @@ test('a worker gets no address, no requests and no questions, and may finish its
   );
 });
 
-test('where sessions are handed over, instances know their port and a token of their service only', () => {
+test('with handoff, instances get their handoff port and only their own service’s token', () => {
   const objects = handingOver();
   const pod = template(objects)?.spec as unknown as HandingOver;
   const own = pod.containers.find(({ name }) => name === 'login');
@@ -214,7 +214,7 @@ test('where sessions are handed over, instances know their port and a token of t
   assert.deepEqual(Object.keys(stored(objects, 'shop-sessions')?.['data'] ?? {}), ['login']);
 });
 
-test('nobody is routed to the port for the hand-over, and the drain container asks there', () => {
+test('no traffic is routed to the handoff port, and the drain sidecar queries it', () => {
   const objects = handingOver();
   const service = objects.find(({ kind, metadata }) => kind === 'Service' && metadata.name === 'shop-login');
   assert.ok(!JSON.stringify(service).includes('7071'));
@@ -241,7 +241,7 @@ interface Container {
   readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
 }
 
-test('preparing has no memory: the same input gives the same objects', () => {
+test('rendering is deterministic: the same input gives the same objects', () => {
   assert.deepEqual(rendered(FULL), rendered(FULL));
   assert.deepEqual(prepared(appFromData(FULL)).templates, prepared(appFromData(FULL)).templates);
 });

@@ -55,7 +55,7 @@ test('a volume grows where its class allows that, and never shrinks', () => {
 const problemOf = (wanted: Database, live: PersistentVolumeClaim): string =>
   claimProblem(wanted, live, CLASSES) ?? 'none';
 
-test('what a volume can’t be given is told with what to write instead', () => {
+test('an impossible volume change is reported with what to write instead', () => {
   assert.match(
     problemOf(database(GIBIBYTE), claim('Bound', 'fast')),
     /has 2Gi and never shrinks\. Write storage: 2Gi/,
@@ -74,7 +74,7 @@ test('what a volume can’t be given is told with what to write instead', () => 
   );
 });
 
-test('nothing is told of what is there, or is on its way', () => {
+test('nothing is reported for a change that is done or in progress', () => {
   assert.equal(problemOf(database(2 * GIBIBYTE), claim('Bound', 'rigid')), 'none');
   assert.equal(problemOf(database(2 * GIBIBYTE, 'fast'), claim('Bound', 'fast')), 'none');
   assert.equal(problemOf(database(3 * GIBIBYTE), claim('Bound', 'fast')), 'none');

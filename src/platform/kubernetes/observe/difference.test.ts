@@ -1,6 +1,6 @@
 /**
- * What was applied is compared with what the API server has made of it: defaults added, lists of named
- * things in another order, amounts and empty values written in its own way.
+ * Compares applied objects with what the API server makes of them: it adds defaults, reorders named lists, and
+ * normalizes quantities and empty values.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -10,7 +10,7 @@ import { differenceOf } from './difference.ts';
 
 type Tree = Readonly<Record<string, unknown>>;
 
-/** An object as the API server gives it back. */
+/** Returns an object as the API server would return it. */
 function kept(value: unknown, path: readonly string[] = []): unknown {
   if (Array.isArray(value)) {
     const items = value.map((item) => kept(item, path));
@@ -23,7 +23,7 @@ function kept(value: unknown, path: readonly string[] = []): unknown {
   return { ...defaultsFor(value), ...Object.fromEntries(entries.toReversed()) };
 }
 
-/** The same amount in other words. */
+/** Returns the same quantity in another notation. */
 function rewritten(value: unknown): unknown {
   const [, number, unit] = /^(\d+)(Gi|Mi)?$/.exec(String(value)) ?? [];
   if (number === undefined) return value;
@@ -57,7 +57,7 @@ const OBJECTS = rendered({
   },
 });
 
-test('what was applied is as wanted, also after the API server has made it its own', () => {
+test('an applied object matches, even after the API server has normalized it', () => {
   for (const object of OBJECTS) {
     assert.equal(differenceOf(object, object), undefined);
     const live = kept(object);
@@ -74,7 +74,7 @@ test('whatever one value is changed to, the difference is found and named', () =
     fc.property(found, fc.constantFrom('changed', 'missing'), ({ object, path }, how) => {
       const live = withChange(object, path, how);
       const difference = differenceOf(object, live);
-      // An empty value and an absent one are the same to the API server.
+      // The API server does not distinguish an empty value from an absent one.
       const isInList = Array.isArray(valueAt(object, path.slice(0, -1)));
       if (how === 'missing' && !isInList && valueAt(object, path) === '')
         return assert.equal(difference, undefined);
@@ -84,7 +84,7 @@ test('whatever one value is changed to, the difference is found and named', () =
   );
 });
 
-test('others may add what is theirs: keys, and things with other names', () => {
+test('other managers may add their own keys and named items', () => {
   const wanted = { metadata: { labels: { a: '1' } }, spec: { ports: [{ name: 'http', port: 80 }] } };
   const live = {
     metadata: { labels: { a: '1', b: '2' } },
@@ -99,13 +99,13 @@ test('others may add what is theirs: keys, and things with other names', () => {
   assert.equal(differenceOf(wanted, live), undefined);
 });
 
-test('what has no names is compared in order and length', () => {
+test('unnamed list items are compared by order and length', () => {
   assert.equal(differenceOf({ args: ['a'] }, { args: ['a', 'b'] }), 'args');
   assert.equal(differenceOf({ args: ['a', 'b'] }, { args: ['b', 'a'] }), 'args.0');
   assert.equal(differenceOf({ args: [] }, {}), undefined);
 });
 
-test('only amounts of resources may be written in another way', () => {
+test('only resource quantities may differ in notation', () => {
   assert.equal(differenceOf({ resources: { cpu: '500m' } }, { resources: { cpu: '0.5' } }), undefined);
   assert.equal(
     differenceOf({ resources: { memory: '1Gi' } }, { resources: { memory: '1024Mi' } }),

@@ -1,4 +1,4 @@
-/** An object that was applied, and what became of it: by admission on its way into the cluster, or by hand later. */
+/** Applied objects that were changed by an admission controller, or later by hand. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FieldTree } from '../../../kube/managed-fields.ts';
@@ -21,7 +21,7 @@ const WANTED = {
   spec: { replicas: 2, template: { spec: { containers: [CONTAINER] } } },
 } satisfies Manifest;
 
-/** As an API server (1.34) keeps it of an apply. */
+/** The managed fields that an API server (1.34) records for an apply. */
 const FIELDS: FieldTree = {
   'f:metadata': { 'f:labels': { 'f:part': SET }, 'f:annotations': { 'f:holdfast.dev/applied': SET } },
   'f:spec': {
@@ -68,7 +68,7 @@ function live({ container = {}, others = [], replicas = 2, labels, fields = FIEL
   } as Manifest;
 }
 
-/** The fields without the one at a path: somebody else has changed it since. A part without any goes, too. */
+/** Removes the field at a path, as if another manager had changed it. A parent that becomes empty is removed too. */
 function without(fields: FieldTree, [step = '', ...rest]: readonly string[]): FieldTree {
   const { [step]: inner = SET, ...others } = fields;
   const left = rest.length === 0 ? SET : without(inner, rest);
@@ -77,7 +77,7 @@ function without(fields: FieldTree, [step = '', ...rest]: readonly string[]): Fi
 
 const OF_CONTAINER = ['f:spec', 'f:template', 'f:spec', 'f:containers', 'k:{"name":"web"}'];
 
-test('what admission has made of an object is no drift', () => {
+test('changes by admission controllers are not drift', () => {
   const changes: readonly Live[] = [
     { container: { resources: { requests: { cpu: '250m', memory: '512Mi' } } } },
     { container: { image: 'mirror.example/shop/web:1' } },
@@ -92,14 +92,14 @@ test('what admission has made of an object is no drift', () => {
     assert.equal(driftOf(WANTED, live(change)), undefined, JSON.stringify(change));
 });
 
-test('an item of a list is found by its key, also where a part of that is a default', () => {
+test('a list item is found by its key, even if part of the key is defaulted', () => {
   const { protocol: _, ...port } = CONTAINER.ports[0] ?? assert.fail();
   const containers = [{ ...CONTAINER, ports: [port] }];
   const wanted = { ...WANTED, spec: { replicas: 2, template: { spec: { containers } } } };
   assert.equal(driftOf(wanted, live({})), undefined);
 });
 
-test('what somebody has changed by hand is drift, also beside what admission has changed', () => {
+test('a manual change is drift, even next to changes by admission', () => {
   const cpu = [...OF_CONTAINER, 'f:resources', 'f:requests', 'f:cpu'];
   const raised = { container: { image: 'mirror.example/web', resources: { requests: { cpu: '250m' } } } };
   assert.equal(
@@ -115,13 +115,13 @@ test('what somebody has changed by hand is drift, also beside what admission has
   );
 });
 
-test('an object that was made from something else is applied again, whatever admission does', () => {
+test('an object that was rendered from other inputs is applied again, whatever admission does', () => {
   const metadata = { ...WANTED.metadata, annotations: { 'holdfast.dev/applied': 'mark2' } };
   const next = { ...WANTED, metadata, spec: { ...WANTED.spec, replicas: 3 } };
   assert.equal(driftOf(next, live({})), 'metadata.annotations.holdfast.dev/applied');
 });
 
-test('a value of a Secret that changes is noticed, although its mark stays', () => {
+test('a changed Secret value is noticed, although its hash annotation stays the same', () => {
   const about = { apiVersion: 'v1', kind: 'Secret', metadata: WANTED.metadata };
   const managedFields = [{ fieldsV1: { 'f:data': { 'f:a': SET } } }];
   const stored = { ...about, metadata: { ...about.metadata, managedFields }, data: { a: 'b25l' } };

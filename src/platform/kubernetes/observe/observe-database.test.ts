@@ -45,7 +45,7 @@ test('a database starts, is ready, and is unready once it was ready', () => {
   assert.notEqual(seen({ pod: pod(READY, LEAVES) }).state, 'ready', 'it is about to end');
 });
 
-test('a database that ends again and again has failed, and says why', () => {
+test('a crash-looping database has failed, and says why', () => {
   const status = {
     containerStatuses: [
       {
@@ -62,13 +62,13 @@ test('a database that ends again and again has failed, and says why', () => {
   assert.match(problem ?? '', /exit code 2: the data is of a newer server/);
 });
 
-test('on a silent node it is never ready, whatever Kubernetes still says of its pod', () => {
+test('on an unreachable node it is never ready, whatever its pod’s status says', () => {
   const silent = new Set(['one']);
   const { state, problem } = seen({ pod: pod(READY), silent });
   assert.deepEqual([state, problem], ['unready', 'node one does not answer']);
 });
 
-test('while it is given up on a silent node, it is said why it is not moved, and how to have it moved', () => {
+test('a server given up on an unreachable node says why it is not moved, and how to move it', () => {
   const { state, problem } = seen({ pod: pod(READY, LEAVES), silent: new Set(['one']) });
   assert.equal(state, 'unready');
   assert.match(problem ?? '', /not moved while it may still run there/);
@@ -78,7 +78,7 @@ test('while it is given up on a silent node, it is said why it is not moved, and
   );
 });
 
-test('a claim that nobody serves is told with what to do', () => {
+test('an unprovisioned claim is reported with what to do', () => {
   const pending: PersistentVolumeClaim = { ...CLAIM, status: { phase: 'Pending' } };
   const waiting = pod({ phase: 'Pending' });
   const { problem } = seen({ pod: waiting, claim: pending, hasDefaultStorage: false });

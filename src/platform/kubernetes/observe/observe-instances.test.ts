@@ -57,13 +57,13 @@ function seen(given: Case, silent: readonly string[] = []): InstanceObservation 
 
 const LEAVES = { deletionTimestamp: '2026-01-01T00:01:00Z', deletionGracePeriodSeconds: 45 };
 
-test('a ready pod is an instance with the template, address and life of the pod', () => {
+test('a ready pod is an instance with the pod’s revision hash, address and run id', () => {
   const { id, service, template, incarnation, state, host, port, node, failed } = seen({ ready: true }) ?? {};
   assert.deepEqual([id, service, template, incarnation], ['shop-web-1', 'web', 't1', 'uid1/0']);
   assert.deepEqual([state, host, port, node, failed], ['ready', '10.0.0.7', 8080, 'one', false]);
 });
 
-test('one that has never been ready starts; one that was is unready, and may still hold its users', () => {
+test('an instance that was never ready is starting, and one that was is unready and may still hold sessions', () => {
   assert.equal(seen({})?.state, 'starting');
   assert.equal(seen({ web: { started: true } })?.state, 'unready');
 });
@@ -89,25 +89,25 @@ test('a worker that exits with 0 after its work has not failed, although Kuberne
     assert.deepEqual(other, [true, 3]);
 });
 
-test('a container that was started again is another incarnation of the same instance', () => {
+test('a restarted container is a new run of the same instance', () => {
   assert.equal(seen({ ready: true, web: { restartCount: 2 } })?.incarnation, 'uid1/2');
 });
 
-test('a pod that is being deleted leaves until its grace is over, since it was told so', () => {
+test('a terminating pod is draining from its deletion until its grace period ends', () => {
   const leaving = seen({ metadata: LEAVES, ready: true });
   assert.equal(leaving?.state, 'leaving');
   assert.equal(leaving.leaveBy, Date.parse('2026-01-01T00:01:00Z'));
   assert.equal(leaving.since, Date.parse('2026-01-01T00:00:15Z'));
 });
 
-test('a pod that is being deleted is dead once its container has ended, or its node does not answer', () => {
+test('a terminating pod is dead once its container has exited or its node is unreachable', () => {
   const ended = { state: { terminated: { exitCode: 0 } } };
   assert.equal(seen({ metadata: LEAVES, web: ended })?.state, 'dead');
   assert.equal(seen({ metadata: LEAVES, ready: true }, ['one'])?.state, 'dead');
   assert.equal(seen({ metadata: LEAVES, ready: true }, ['two'])?.state, 'leaving');
 });
 
-test('a silent node alone takes no instance out: it may still work', () => {
+test('an unreachable node alone does not make an instance dead', () => {
   const lost = seen({ web: { started: true } }, ['one']);
   assert.deepEqual(
     [lost?.state, lost?.problem, lost?.failed],
@@ -115,7 +115,9 @@ test('a silent node alone takes no instance out: it may still work', () => {
   );
 });
 
-/** A container with 30 s to get ready and 15 s to end that has lived for `lived` seconds, again and again. */
+/**
+ * Returns a crash-looping container that ran for `lived` seconds, with 30 s to become ready and a 15 s grace period.
+ */
 function neverReady(lived: number, end: { readonly exitCode: number; readonly message?: string }): Case {
   const finishedAt = new Date(Date.parse(AT) + lived * 1000).toISOString();
   return {
@@ -210,14 +212,14 @@ const TROUBLES: Readonly<Record<string, [Case, RegExp, boolean, InstanceObservat
 };
 
 for (const [what, [given, words, failed, state]] of Object.entries(TROUBLES)) {
-  test(`${what} is told in words, and whether it will pass`, () => {
+  test(`${what} is described, along with whether it is permanent`, () => {
     const found = seen(given);
     assert.match(found?.problem ?? '', words);
     assert.deepEqual([found?.failed, found?.state], [failed, state]);
   });
 }
 
-test('an init container that waits is no trouble; one that has failed says why', () => {
+test('a waiting init container is no problem, and a failed one says why', () => {
   const waits = {
     name: 'wait-for-migrations',
     ready: false,
@@ -247,7 +249,7 @@ test('an init container that waits is no trouble; one that has failed says why',
   assert.equal(failed?.failed, true);
 });
 
-test('pods that are no instances are none, and those of a service that is gone count while they live', () => {
+test('other pods are not instances, and those of a removed service count while they are alive', () => {
   const of = (labels: Record<string, string>, status: Pod['status'] = {}): Pod =>
     pod({ metadata: { labels: { 'holdfast.dev/app': 'shop', ...labels } }, status });
   const pods = [
@@ -263,7 +265,7 @@ test('pods that are no instances are none, and those of a service that is gone c
   );
 });
 
-test('the oldest pod is the first, and users and ranks are as they were told', () => {
+test('the oldest pod comes first, and user counts and ranks are passed through', () => {
   const named = (name: string, creationTimestamp: string, annotations = {}): Pod =>
     pod({ metadata: { name, creationTimestamp, annotations } });
   const pods = [
@@ -282,7 +284,7 @@ test('the oldest pod is the first, and users and ranks are as they were told', (
   );
 });
 
-test('an unready instance names its health path, and what the controller has found there', () => {
+test('an unready instance names its health path and the result of the controller’s probe', () => {
   const running = pod({ web: { started: true } });
   const readinessProbe = { httpGet: { path: '/login' }, timeoutSeconds: 10 };
   const pods = [
@@ -295,7 +297,7 @@ test('an unready instance names its health path, and what the controller has fou
   assert.equal(problem({ silent: new Set(['one']) }), 'node one does not answer');
 });
 
-test('an instance that starts again says when its last failed start began', () => {
+test('a restarting instance reports when its last failed attempt started', () => {
   const lastState = { terminated: { exitCode: 1, startedAt: AT } };
   assert.equal(seen({ web: { lastState } })?.attemptedAt, Date.parse(AT));
   const initContainerStatuses = [{ name: 'wait-for-migrations', ready: false, restartCount: 1, lastState }];

@@ -41,7 +41,7 @@ function stateOf(served: number): RouterState {
   return { ready: true, generation: 'g', peers: [], pins: 0, services: { web: { servers: [server] } } };
 }
 
-test('users and requests are those of all routers together, and looked at now and then', async () => {
+test('sessions and requests are combined over all routers, and sampled at intervals', async () => {
   let now = 0;
   const looks = new LoadLooks(() => now);
   let served = 10;
@@ -68,7 +68,7 @@ test('users and requests are those of all routers together, and looked at now an
   assert.deepEqual((await at(5_000))?.instances.get('life of web-a'), { requests: 25 });
 });
 
-test('a router that does not answer says nothing about the load', async () => {
+test('an unresponsive router yields no load sample', async () => {
   const states = {
     users: () => Promise.resolve(undefined),
     state: (router: Pod) => Promise.resolve(router.metadata.name === 'r1' ? stateOf(1) : undefined),

@@ -33,7 +33,7 @@ function pods(...facts: readonly PodFacts[]): Pod[] {
   }));
 }
 
-test('servers are started anew one after the other: the third, the standby, and the primary last', () => {
+test('servers are restarted one at a time: the third, the standby, and the primary last', () => {
   const next = (...revisions: readonly ('old' | 'new')[]): string | undefined =>
     memberToReplace(SET, pods(...revisions.map((revision) => ({ revision }))), LEASE);
   assert.equal(next('old', 'old', 'old'), 'db-2');
@@ -42,24 +42,24 @@ test('servers are started anew one after the other: the third, the standby, and 
   assert.equal(next('new', 'new', 'new'), undefined);
 });
 
-test('nobody is ended while another one is away, or nobody could take over', () => {
+test('no server is stopped while another is down or no failover is possible', () => {
   assert.equal(memberToReplace(SET, pods({}, {}, { revision: 'new', ready: false }), LEASE), undefined);
   assert.equal(memberToReplace(SET, pods({}, {}, { leaves: true }), LEASE), undefined);
   assert.equal(memberToReplace(SET, pods({}, {}), LEASE), undefined);
   assert.equal(memberToReplace(SET, pods({}, {}, {}), { ...LEASE, standby: null }), undefined);
 });
 
-test('a replica that can not start as it was is replaced whatever the others do, a primary never', () => {
+test('an outdated replica that cannot start is replaced regardless of the others, but a primary is not', () => {
   assert.equal(memberToReplace(SET, pods({}, { ready: false }, { ready: false }), LEASE), 'db-1');
   assert.equal(memberToReplace(SET, pods({ ready: false }, { revision: 'new' }, {}), LEASE), undefined);
 });
 
-test('a server that worked alone is started anew first, since the others wait for its data', () => {
+test('a former single server is restarted first, because the others wait for its data', () => {
   const waiting = { revision: 'new', ready: false } as const;
   assert.equal(memberToReplace(SET, pods({}, waiting, waiting), NO_LEASE), 'db-0');
 });
 
-test('a template that Kubernetes has not looked at yet is waited for', () => {
+test('a template that Kubernetes has not observed yet is waited for', () => {
   const set = { ...SET, metadata: { name: 'db', generation: 3 } };
   assert.equal(memberToReplace(set, pods({}, {}, {}), LEASE), undefined);
 });
@@ -78,6 +78,6 @@ test('a server that the primary does not know yet is not waited for', () => {
   assert.equal(next('db-0', 'db-1', 'db-2'), undefined);
 });
 
-test('a primary that does not work is replaced when nobody can take over from it', () => {
+test('a broken primary is replaced when no failover is possible', () => {
   assert.equal(memberToReplace(SET, pods({ ready: false }, {}, {}), { ...LEASE, standby: null }), 'db-0');
 });

@@ -53,7 +53,7 @@ test('a set is unknown without its Job, runs with it, and is applied when that i
   assert.deepEqual(seen([job(SET, 'Complete')]), { state: 'applied', set: SET, applied: 3, pending: 0 });
 });
 
-test('a set that failed is held, in the words of the youngest pod that has some', () => {
+test('a failed set is held, with the message of the newest pod that has one', () => {
   const pods = [
     pod('an older reason', '2026-01-01T00:00:00Z'),
     pod('V2__x.sql: statement 1 failed', '2026-01-01T00:00:02Z'),
@@ -64,7 +64,7 @@ test('a set that failed is held, in the words of the youngest pod that has some'
   assert.equal(seen([job(SET, 'Failed', 'Job has reached the limit')]).problem, 'Job has reached the limit');
 });
 
-test('while another set is being applied, that is what runs', () => {
+test('while another set is being applied, that set is reported as running', () => {
   assert.deepEqual(seen([job('other'), job(SET, 'Complete')]), {
     state: 'running',
     set: 'other',
@@ -74,7 +74,7 @@ test('while another set is being applied, that is what runs', () => {
   assert.equal(seen([job('other', 'Failed'), job(SET, 'Complete')]).state, 'applied');
 });
 
-test('a Job has ended one way or the other', () => {
+test('a Job is finished when it has completed or failed', () => {
   assert.deepEqual([job(SET), job(SET, 'Complete'), job(SET, 'Failed')].map(isFinished), [false, true, true]);
 });
 
@@ -99,7 +99,7 @@ function contractOf(jobs: readonly Job[], pods: readonly Pod[] = []): unknown {
   return observeMigrations({ set: 'set2', inForce: SET, files: 3, jobs, pods, now: 0 }).contract;
 }
 
-test('what is left for the contract is told by the Job of the set, or found out where its pod is gone', () => {
+test('the set’s Job reports the pending contract, which is unknown if its pod is gone', () => {
   const done = job(SET, 'Complete');
   const files = ['V3__less.sql'];
   const left = told({ later: files });
@@ -109,7 +109,7 @@ test('what is left for the contract is told by the Job of the set, or found out 
   assert.deepEqual(contractOf([done], [told({ later: 7 })]), { set: SET, state: 'unknown', files: [] });
 });
 
-test('the Job of a contract tells how it is, and is none of the set itself', () => {
+test('a contract Job reports the contract’s state, not the set’s', () => {
   const done = job(SET, 'Complete');
   const left = told({ later: ['V3__less.sql'] });
   const files = ['V3__less.sql'];
@@ -141,7 +141,7 @@ test('the Job of a contract tells how it is, and is none of the set itself', () 
   assert.equal(seen([contractJob(), job(SET, 'Complete')]).state, 'applied');
 });
 
-test('a set from an image is counted by its Job; what waits for the contract is pending until that is applied', () => {
+test('a set from an image is counted by its Job, and contract files are pending until they are applied', () => {
   const count = (report: object, jobs: readonly Job[] = []): unknown => {
     const set = [job(SET, 'Complete'), ...jobs];
     const { applied, pending } = observeMigrations({
@@ -162,7 +162,7 @@ test('a set from an image is counted by its Job; what waits for the contract is 
   assert.deepEqual(count({ later: [] }), [0, 0], 'an older version does not tell');
 });
 
-test('what a Job tells the controller is not shown as its words', () => {
+test('a Job’s report to the controller is not shown as its message', () => {
   const { progress } = seen([job(SET)], [told({ later: ['V3__less.sql'] })]);
   assert.equal(progress, undefined);
 });

@@ -45,7 +45,7 @@ function owned(kind: Parameters<typeof manifest>[0], name: string, over: object 
   return { ...made, ...over };
 }
 
-test('an application that is there as it should be has nothing to do', () => {
+test('an up-to-date application has nothing to do', () => {
   assert.deepEqual(seen(THERE), []);
 });
 
@@ -59,7 +59,7 @@ test('each object that is missing is found', () => {
   }
 });
 
-test('each kind of drift is found, with its place', () => {
+test('each kind of drift is found, with its path', () => {
   const drifts: [string, string, (object: Manifest) => object, string][] = [
     [
       'Deployment',
@@ -132,7 +132,7 @@ test('each kind of drift is found, with its place', () => {
   }
 });
 
-test('a key that is dropped from the file is noticed, although what is there has all that is wanted', () => {
+test('a key that is removed from the file is noticed, although the live object has every desired field', () => {
   const { MODE: _, ...env } = FULL.services.login.env;
   const services = { ...FULL.services, login: { ...FULL.services.login, env } };
   const next = prepared(appFromData({ ...FULL, services }));
@@ -143,14 +143,14 @@ test('a key that is dropped from the file is noticed, although what is there has
   );
 });
 
-test('what is owned and not wanted any more goes, of every kind', () => {
+test('owned objects of every kind are deleted when they are no longer desired', () => {
   const old = [
     owned('apps/v1 Deployment', 'shop-old'),
     owned('v1 Service', 'shop-old'),
     owned('policy/v1 PodDisruptionBudget', 'shop-old'),
     owned('v1 ConfigMap', 'shop-old-owners'),
     owned('v1 Secret', 'shop-old'),
-    // A name that is kept for another kind of object.
+    // This name is reserved for another kind of object.
     owned('apps/v1 Deployment', 'shop-holdfast'),
   ];
   const found = seen([...THERE, ...old]);
@@ -160,7 +160,7 @@ test('what is owned and not wanted any more goes, of every kind', () => {
   );
 });
 
-test('what others made, what remembers, and what is going already is left alone', () => {
+test('foreign objects, state ConfigMaps and terminating objects are left alone', () => {
   const files = owned('v1 ConfigMap', 'shop-migrations-abc');
   const kept = [
     owned('v1 ConfigMap', 'shop-holdfast'),
@@ -183,7 +183,7 @@ test('what others made, what remembers, and what is going already is left alone'
   assert.deepEqual(seen([...THERE, ...kept]), []);
 });
 
-test('a Job that still runs is left to end; of those that have ended, the ones in use stay', () => {
+test('a running Job is left to finish, and finished Jobs stay while they are in use', () => {
   const ended = { status: { conditions: [{ type: 'Complete', status: 'True' }] } };
   const failed = { status: { conditions: [{ type: 'Failed', status: 'True' }] } };
   const { migrationSet = '' } = WANTED;
@@ -197,7 +197,7 @@ test('a Job that still runs is left to end; of those that have ended, the ones i
   assert.deepEqual(found, ['shop-migrate-old orphaned', 'shop-migrate-failed orphaned']);
 });
 
-test('the database’s pod is told of accounts that are newer than its mark', () => {
+test('a database pod is annotated when the accounts Secret is newer than its annotation', () => {
   const pod = (mark: string): Manifest => ({
     apiVersion: 'v1',
     kind: 'Pod',

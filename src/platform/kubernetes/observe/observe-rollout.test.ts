@@ -20,7 +20,7 @@ function state(status: Deployment['status'], replicas?: number): string {
   return observeRollout(deployment(status, replicas), [], 0).state;
 }
 
-test('a rollout is complete when all that is wanted is new and ready, and nothing else is left', () => {
+test('a rollout is complete when all desired pods are new and ready, and no others are left', () => {
   assert.equal(observeRollout(undefined, [], 0).state, 'absent');
   assert.equal(state(undefined), 'changing');
   assert.equal(state(DONE), 'complete');
@@ -31,7 +31,7 @@ test('a rollout is complete when all that is wanted is new and ready, and nothin
   assert.equal(state({ observedGeneration: 3 }, 0), 'complete');
 });
 
-test('what Kubernetes says of an older generation says nothing of this one', () => {
+test('the status of an older generation is ignored', () => {
   const stuck = [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }] as const;
   assert.equal(state({ ...DONE, observedGeneration: 2 }), 'changing');
   assert.equal(state({ ...DONE, observedGeneration: 2, conditions: stuck }), 'changing');
@@ -54,7 +54,7 @@ test('a rollout says how far it is, and what is wrong with an instance that fail
   assert.equal(observeRollout(deployment(DONE), [failing], 0).problem, undefined);
 });
 
-test('a rollout that is stuck says what is wrong with an instance also while that has been started again', () => {
+test('a stuck rollout reports an instance’s problem even while that instance is restarting', () => {
   const stuck = [{ type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' }] as const;
   const again = { id: 'web-8', failed: false, problem: 'web was started again: why' } as InstanceObservation;
   const failing = { id: 'web-9', failed: true, problem: 'web ended' } as InstanceObservation;

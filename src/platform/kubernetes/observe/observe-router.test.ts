@@ -32,12 +32,12 @@ test('the routers are ready as soon as one of them is', () => {
   assert.deepEqual([state, structure, url], ['ready', IN_FORCE.structure, 'https://shop.example']);
 });
 
-test('they work by the epoch of the table that is published; services without sessions have none', () => {
+test('they report the published table’s epoch, and stateless services have none', () => {
   const { backends } = seen();
   assert.deepEqual([backends['login']?.epoch, backends['pages']?.epoch], [1, undefined]);
 });
 
-test('after a table was lost, epochs that may have been published and not told of are passed over', () => {
+test('after a table is lost, epochs that may have been published but not reported are skipped', () => {
   const { backends } = seen({ tables: {}, lastEpochs: { login: 7 } });
   assert.ok((backends['login']?.epoch ?? 0) > 50);
   assert.equal(
@@ -47,7 +47,7 @@ test('after a table was lost, epochs that may have been published and not told o
   );
 });
 
-test('they know each instance that was ever ready, and how many users one has where that is known', () => {
+test('they list each instance that was ever ready, with its user count if known', () => {
   const instance = (id: string, state: InstanceObservation['state'], users?: number): InstanceObservation =>
     ({
       id,

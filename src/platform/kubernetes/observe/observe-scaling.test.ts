@@ -20,14 +20,14 @@ function seen(status: 'True' | 'False' | 'Unknown', message: string): ScalingObs
 
 const UNABLE = 'failed to get cpu utilization: unable to fetch metrics from resource metrics API: ';
 
-test('only services that are scaled by load are looked at', () => {
+test('only autoscaled services are observed', () => {
   assert.deepEqual(
     observeScaling(APP, () => undefined),
     { pages: { state: 'unknown' } },
   );
 });
 
-test('an autoscaler that gets figures is active, and one that has not tried says nothing', () => {
+test('an autoscaler that gets metrics is active, and one that has not tried is unknown', () => {
   assert.deepEqual(seen('True', 'the HPA was able to calculate a replica count'), { state: 'active' });
   assert.deepEqual(seen('Unknown', ''), { state: 'unknown' });
 });
@@ -43,7 +43,7 @@ test('without a metrics server it says how to get one', () => {
     );
 });
 
-test('what else keeps it from figures is told in its own words', () => {
+test('any other metrics problem is reported with the autoscaler’s own message', () => {
   const words = 'no metrics returned from resource metrics API';
   assert.deepEqual(seen('False', words), { state: 'blind', problem: words });
 });

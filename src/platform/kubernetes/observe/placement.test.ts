@@ -25,7 +25,7 @@ function node(name: string, { zone, taint, isDown, unschedulable }: NodeFacts = 
   };
 }
 
-/** One pod for each letter, on the node of that name. */
+/** Returns one pod for each letter, on the node with that name. */
 function pods(part: string, nodes: string, metadata: Partial<Pod['metadata']> = {}): Pod[] {
   const labels = { ...labelsOf('shop', part, part === 'web' ? part : undefined), ...metadata.labels };
   return nodes.split('').map((nodeName, index) => ({
@@ -77,7 +77,7 @@ test('zones are lacking when any worker node has none, also while that node is d
     assert.equal(lacksZones([zoned, node('b', { taint })]), false, taint);
 });
 
-test('a part whose pods all share a node is named, with the free nodes and what to do', () => {
+test('a component whose pods all share a node is named, with the free nodes and what to do', () => {
   assert.deepEqual(
     sharedNodes([...pods('web', 'aa'), ...pods('router', 'bb'), ...pods('ledger', 'ab')], NODES),
     [
@@ -105,7 +105,7 @@ test('there is no warning without another node that takes pods', () => {
   }
 });
 
-test('pods that terminate or are on a dead node are no copies, and a rollout is judged when it is over', () => {
+test('terminating pods and those on a dead node do not count, and a rollout is judged when it is over', () => {
   const together = pods('web', 'aa');
   const terminating = pods('web', 'b', { deletionTimestamp: '2026-01-01T00:00:00Z' });
   assert.equal(sharedNodes([...together, ...terminating], NODES)?.length, 1);

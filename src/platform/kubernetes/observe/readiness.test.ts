@@ -18,12 +18,12 @@ const ready: Condition = { type: 'Ready', status: 'True', message: 'everything i
 const waits: Condition = { type: 'Ready', status: 'False', reason: 'Progressing', message: 'web: 1 of 2' };
 const stalled: Condition = { type: 'Stalled', status: 'True', reason: 'RolledBack', message: 'not ready' };
 
-test('what an older generation was like counts for nothing', () => {
+test('the conditions of an older generation are ignored', () => {
   assert.equal(readinessOf(app(2, 1, [ready])).state, 'unseen');
   assert.equal(readinessOf(app(2, 1, [stalled])).state, 'unseen');
 });
 
-test('an App without a status has not been looked at', () => {
+test('an App without a status has not been observed', () => {
   const { status: _, ...fresh } = app(1, 0, []);
   assert.equal(readinessOf(fresh).state, 'unseen');
 });

@@ -30,7 +30,7 @@ const STATE: RouterState = {
   },
 };
 
-test('a router that works by what is published, or by what came after it, lacks nothing', () => {
+test('a router that uses the published configuration or a later one is up to date', () => {
   assert.equal(routingLack(STATE, EXPECTED), undefined);
   const later = { ...STATE, services: { ...STATE.services, login: { epoch: 8, servers: [server('a')] } } };
   assert.equal(routingLack(later, EXPECTED), undefined);
@@ -55,7 +55,7 @@ for (const [what, state, lack] of [
   ['does not know an instance', without({ epoch: 7, servers: [] }), /does not send requests to a yet/],
   ['can’t reach an instance', without({ epoch: 7, servers: [server('a', false)] }), /requests to a yet/],
 ] as const)
-  test(`a router that ${what} lacks that`, () => {
+  test(`a router that ${what} is reported`, () => {
     assert.match(routingLack(state, EXPECTED) ?? '', lack);
   });
 
@@ -64,7 +64,7 @@ function instance(id: string, service: string, state: InstanceObservation['state
   return { id, service, state, ...about, failures: 0, hung: false, signalled: false, failed: false };
 }
 
-test('expected are the epoch that is published, and the instances that are ready', () => {
+test('routers are expected to have the published epoch and the ready instances', () => {
   const instances = [
     instance('b', 'login', 'ready'),
     instance('a', 'login', 'ready'),
@@ -83,7 +83,7 @@ test('expected are the epoch that is published, and the instances that are ready
   });
 });
 
-test('where sessions are handed over any epoch will do, but a table there must be', () => {
+test('with handoff any epoch will do, but there must be a table', () => {
   const { app } = IN_FORCE;
   const expectedEpoch = (handoff: boolean): number | undefined => {
     const services = app.services.map((service) =>
@@ -102,7 +102,7 @@ function pod(name: string, part: string, ready: 'True' | 'False', over: object =
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName: `node-of-${name}` }, status };
 }
 
-test('users are sent to routers that are ready, do not end, and are on a node that answers', () => {
+test('traffic goes to routers that are ready, not terminating, and on a reachable node', () => {
   const pods = [
     pod('serves', 'router', 'True'),
     pod('starts', 'router', 'False'),

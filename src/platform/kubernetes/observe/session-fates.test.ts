@@ -24,7 +24,7 @@ function pod(container: Partial<ContainerStatus> = {}, uid = 'uid1'): Pod {
   };
 }
 
-/** Heard 10 s ago in the first life of the container, unless `given` says otherwise. */
+/** By default, the member responded 10 s ago in its container's first run. */
 function fate(given: Partial<FateInput>): Fate | undefined {
   const lives = new Map([['first', { uid: 'uid1', restarts: 0, heardAt: 0 }]]);
   const input = {
@@ -39,31 +39,31 @@ function fate(given: Partial<FateInput>): Fate | undefined {
   return fatesOf(input).get('first');
 }
 
-test('whoever does not answer is there as long as its container runs', () => {
+test('an unresponsive member is alive as long as its container runs', () => {
   assert.equal(fate({}), 'there');
   assert.equal(fate({ lives: new Map(), latest: new Map() }), 'there');
 });
 
-test('a container that was seen to end has ended, and so has one that was started again', () => {
+test('a member whose container exited or was restarted has ended', () => {
   assert.equal(fate({ pods: [pod({ state: TERMINATED })] }), 'ended');
   assert.equal(fate({ pods: [pod({ restartCount: 1 })] }), 'ended');
   assert.equal(fate({ pods: [pod({ state: TERMINATED })], lives: new Map(), latest: new Map() }), 'ended');
 });
 
-test('a process that answers in the place of another shows that this one has ended', () => {
+test('another process responding from its pod proves that a member has ended', () => {
   assert.equal(fate({ latest: new Map([['uid1', 'second']]) }), 'ended');
 });
 
-test('what the API server tells late does not count against who was just heard', () => {
+test('a lagging pod status does not count against a member that has just responded', () => {
   assert.equal(fate({ pods: [pod({ restartCount: 1 })], now: 500 }), 'there');
   assert.equal(fate({ pods: [pod({ state: TERMINATED })], now: 500 }), 'there');
 });
 
-test('a container that was started again tells nothing of somebody who was never heard', () => {
+test('a restart count proves nothing about a member that has never responded', () => {
   assert.equal(fate({ pods: [pod({ restartCount: 3 })], lives: new Map(), latest: new Map() }), 'there');
 });
 
-test('whoever has vanished with its pod, or was given up, is missing', () => {
+test('a member whose pod has disappeared or was given up is missing', () => {
   assert.equal(fate({ pods: [] }), 'missing');
   assert.equal(fate({ pods: [pod({}, 'uid2')] }), 'missing');
   assert.equal(fate({ present: new Set() }), 'missing');

@@ -28,7 +28,7 @@ const spec: RouterSpec = {
   backends: [login, web],
 };
 
-/** The lines of a section, without their indentation. */
+/** Returns the lines of a section, without their indentation. */
 function section(config: string, head: string): string[] {
   const lines = config.split('\n');
   const start = lines.indexOf(head);
@@ -45,7 +45,7 @@ test('every server of a stateful service has weight 0, so that balancing has no 
   assert.match(servers[1] ?? '', /^server login-2 \[::1\]:9002 id 8 /);
 });
 
-test('with hand-over there are no pins, and another instance takes what its owner did not take or answer', () => {
+test('with handoff there are no sticky sessions, and another instance takes requests that the owner fails', () => {
   const stateful = { key: { kind: 'header', name: 'x-user' }, idleMs: 900_000, pins: false } as const;
   const lines = section(haproxyConfig({ ...spec, backends: [{ ...login, stateful }, web] }), 'backend login');
   assert.doesNotMatch(lines.join('\n'), /stick/);
@@ -61,7 +61,7 @@ test('with hand-over there are no pins, and another instance takes what its owne
   for (const line of instances) assert.doesNotMatch(line, /weight|disabled/);
 });
 
-test('a stateless service evaluates nothing about users, and only whoever reads is asked for again', () => {
+test('a stateless service evaluates nothing about users, and only read-only requests are retried', () => {
   const config = haproxyConfig(spec);
   const web = section(config, 'backend web').join('\n');
   assert.doesNotMatch(web, /stick|use-server %|req\./);
@@ -73,12 +73,12 @@ test('a stateless service evaluates nothing about users, and only whoever reads 
   assert.match(section(config, 'backend web').at(-2) ?? '', /^server web-1 .* disabled$/);
 });
 
-test('only services with sessions need the socket that carries pins over a reload', () => {
+test('only stateful services need the socket that carries stick tables across a reload', () => {
   assert.match(haproxyConfig(spec), /^peers holdfast_peers$/m);
   assert.doesNotMatch(haproxyConfig({ ...spec, routes: [], backends: [web] }), /peers/);
 });
 
-test('nobody follows the map before the pins are known, and who would waits for that', () => {
+test('a request waits for the stick-table sync before it follows the map', () => {
   const login = section(haproxyConfig(spec), 'backend login');
   const wait = login.findIndex((line) => line.startsWith('http-request lua.wait-for-pins if !{ srv_is_up('));
   const follow = login.findIndex((line) => line.startsWith('http-request set-var(txn.follows) '));
@@ -89,7 +89,7 @@ test('nobody follows the map before the pins are known, and who would waits for 
   for (const line of uses) assert.match(line, / if \{ var\(txn\.follows\) -m found \}/);
 });
 
-test('a worker that stops makes no pins, and gives everybody to the next one', () => {
+test('a stopping worker stores no stick-table entries, and forwards everything to the next one', () => {
   const login = section(haproxyConfig(spec), 'backend login');
   const match = login.find((line) => line.startsWith('stick match '));
   assert.match(match ?? '', / \|\| \{ stopping \} \{ srv_is_up\(holdfast_end\/stays\) \}$/, 'nor uses any');
@@ -102,7 +102,7 @@ test('a worker that stops makes no pins, and gives everybody to the next one', (
   assert.match(haproxyConfig(spec), /^ *bind "unix@\/run\/app\/n\.sock"$/m);
 });
 
-test('who has no pin is new, or one that has ended, and only such a user is pinned', () => {
+test('only a user without an entry, or with an ended one, gets a new sticky session', () => {
   const login = section(haproxyConfig(spec), 'backend login');
   assert.deepEqual(
     login.filter((line) => line.startsWith('acl is_new ')),
@@ -114,7 +114,7 @@ test('who has no pin is new, or one that has ended, and only such a user is pinn
   assert.ok(login.includes('stick store-response var(txn.pin) if { var(txn.ended) -m int 0 }'));
 });
 
-test('the answer of a service with pins ends one, by a header or by deleting the cookie that is the key', () => {
+test('a response ends a sticky session with a header or by deleting the key cookie', () => {
   const ending = (backend: BackendSpec): string[] =>
     haproxyConfig({ ...spec, backends: [backend] }).match(/^.*Holdfast-Session.*$/gm) ?? [];
   const [byHeader = '', takenOff] = ending(login);
@@ -129,7 +129,7 @@ test('the answer of a service with pins ends one, by a header or by deleting the
   for (const backend of [web, handingOver]) assert.deepEqual(ending(backend), []);
 });
 
-test('where any instance will do a request waits for one, unless the worker stops', () => {
+test('a request that any instance can take waits for one, unless the worker is stopping', () => {
   const line = 'http-request lua.wait-for-instance if { nbsrv eq 0 } !{ stopping }';
   assert.ok(section(haproxyConfig(spec), 'backend web').includes(line));
   assert.ok(!section(haproxyConfig(spec), 'backend login').includes(line));
@@ -138,13 +138,13 @@ test('where any instance will do a request waits for one, unless the worker stop
   assert.match(config, /^ *lua-load wait-for-instance\.lua$/m);
 });
 
-test('only services with pins need the script that waits for them', () => {
+test('only services with sticky sessions need the sync script', () => {
   assert.match(haproxyConfig(spec), /^ *lua-load wait-for-pins\.lua$/m);
   assert.deepEqual(section(haproxyConfig(spec), 'backend holdfast_pins').length, 1);
   assert.doesNotMatch(haproxyConfig({ ...spec, routes: [], backends: [web] }), /wait-for-pins|holdfast_pins/);
 });
 
-test('one of several routers sends its clients away when it ends, and is told so or knows it from its start', () => {
+test('a router with peers drains its clients at shutdown, by command or from its configuration', () => {
   const self = { name: 'router-a', host: '10.0.0.1', port: 1_024 };
   const fleet = { self, others: [] };
   const leave = 'http-after-response set-header Connection close unless { srv_is_up(holdfast_end/stays) }';
@@ -165,14 +165,14 @@ const handingOver: BackendSpec = {
   stateful: { key: { kind: 'header', name: 'x-user' }, idleMs: 1_000, pins: false },
 };
 
-test('a service with hand-over has no pins, and needs nothing that they need', () => {
+test('a service with handoff has no sticky sessions and none of their machinery', () => {
   const config = haproxyConfig({ ...spec, backends: [handingOver] });
   assert.doesNotMatch(config, /stick|peers|wait-for-pins|txn\.follows/);
   assert.match(config, /^ *use-server .*map_ip\(login\.map\)\] if TRUE$/m);
   assert.match(haproxyConfig(spec), /stick-table/);
 });
 
-test('a worker that stops gives all users of a service with hand-over to the next one', () => {
+test('a stopping worker forwards all users of a service with handoff to the next one', () => {
   const config = haproxyConfig({ ...spec, backends: [handingOver] });
   const [first] = section(config, 'backend login').filter((line) => line.startsWith('use-server '));
   assert.equal(first, 'use-server holdfast_next if { stopping } { srv_is_up(holdfast_end/stays) }');
@@ -180,7 +180,7 @@ test('a worker that stops gives all users of a service with hand-over to the nex
   assert.match(config, /^ *bind "unix@\/run\/app\/n\.sock"$/m);
 });
 
-test('routers that share their pins know each other by name and address', () => {
+test('peers know each other by name and address', () => {
   const peer = (name: string, host: string) => ({ name, host, port: 1_024 });
   const fleet = { self: peer('router-a', '10.0.0.1'), others: [peer('router-b', 'fd00::2')] };
   assert.deepEqual(section(haproxyConfig({ ...spec, fleet }), 'peers holdfast_peers'), [
@@ -190,7 +190,7 @@ test('routers that share their pins know each other by name and address', () => 
   assert.deepEqual(haproxyArguments('/f', 'router-a'), ['-W', '-f', '/f', '-L', 'router-a']);
 });
 
-test('routers that share their pins can let one not count, and give up machines that are dead', () => {
+test('routers with peers can ignore stick-table entries, and detect dead nodes', () => {
   const self = { name: 'router-a', host: '10.0.0.1', port: 1_024 };
   const shared = haproxyConfig({ ...spec, fleet: { self, others: [] } });
   assert.match(
@@ -203,7 +203,7 @@ test('routers that share their pins can let one not count, and give up machines 
   assert.equal(freedList([7, 8]), '0\n7\n8\n');
 });
 
-test('without a route for everything the rest gets 404', () => {
+test('without a catch-all route, other paths get 404', () => {
   assert.match(haproxyConfig(spec), /default_backend holdfast_no_route/);
   const all = haproxyConfig({ ...spec, routes: [...spec.routes, { path: '/', service: 'web' }] });
   assert.match(all, /default_backend web/);
@@ -217,7 +217,7 @@ test('paths with spaces, quotes and variables are written so that HAProxy reads 
   assert.match(config, /stats socket "\/a b\/\\"c\\"\/\\\$HOME\/it's\\\\r" mode 600/);
 });
 
-test('names and texts that would be read as something else are refused', () => {
+test('names and texts that HAProxy would misread are rejected', () => {
   const bad: readonly RouterSpec[] = [
     { ...spec, generation: 'a\tb' },
     { ...spec, host: '127.0.0.1 ssl' },
@@ -230,7 +230,7 @@ test('names and texts that would be read as something else are refused', () => {
   for (const each of bad) assert.throws(() => haproxyConfig(each), UserError, JSON.stringify(each));
 });
 
-test('a connection that nobody uses is kept longer where load balancers come by, and never ended before by another time-out', () => {
+test('idle connections are kept longer behind load balancers, and no other timeout closes them earlier', () => {
   const timesOf = (isProxied: boolean): number[] => {
     const lines = section(haproxyConfig({ ...spec, isProxied }), 'defaults');
     return ['http-keep-alive', 'client'].map((name) => {

@@ -13,7 +13,7 @@ const table = (epoch: number, owners: readonly string[], slots: ReadonlyMap<numb
   slots: Uint16Array.from({ length: SLOTS }, (_, slot) => slots.get(slot) ?? NOBODY),
 });
 
-/** What HAProxy finds in a map: the value of the longest prefix that the slot has. */
+/** Looks up a slot as HAProxy does, by the longest matching prefix. */
 function lookUp(map: string): (slot: number) => string | undefined {
   const values = new Map<string, string>();
   for (const line of map.split('\n').slice(1, -1)) {
@@ -38,7 +38,7 @@ function lookUp(map: string): (slot: number) => string | undefined {
 const epochEntry = (map: string): string | undefined =>
   new RegExp(String.raw`^${EPOCH_ENTRY} (\S+)\n`).exec(map)?.[1];
 
-/** Tables of stretches of all lengths, some of which nobody owns. */
+/** Tables with ranges of all lengths, some of which have no owner. */
 const tables = fc
   .record({
     owners: fc.shuffledSubarray(['login-1', 'login-2', 'login-3'], { minLength: 1 }),
@@ -53,7 +53,7 @@ const tables = fc
     return { service: 'login', owners, slots };
   });
 
-test('a map and its changes together name the owners of the table they were made for', () => {
+test('a base map and its delta together give the owners of their table', () => {
   fc.assert(
     fc.property(tables, tables, fc.array(fc.nat(SLOTS - 1), { minLength: 50 }), (before, after, some) => {
       const [base, next] = [
@@ -72,7 +72,7 @@ test('a map and its changes together name the owners of the table they were made
   );
 });
 
-test('a stretch is told by few prefixes that cover nothing else', () => {
+test('a range is covered exactly by few prefixes', () => {
   const all = table(1, ['a'], new Map()).slots.fill(0);
   const whole = { ...table(1, ['a', 'b'], new Map()), slots: all };
   assert.equal(ownerMap(whole), '255.255.255.255 1\n0.0.0.0/16 a\n0.1.0.0 a\n');
@@ -81,7 +81,7 @@ test('a stretch is told by few prefixes that cover nothing else', () => {
   assert.equal(ownerMap(table(3, [], new Map())), '255.255.255.255 3\n');
 });
 
-test('what has not changed is no change, whatever number an owner has', () => {
+test('an unchanged slot is not in the delta, even if its owner’s index changes', () => {
   const one = table(
     1,
     ['a', 'b'],
@@ -101,7 +101,7 @@ test('what has not changed is no change, whatever number an owner has', () => {
   assert.equal(changesMap(one, two), '255.255.255.255 2-1\n');
 });
 
-test('of a map and changes to another map the older epoch counts', () => {
+test('if a delta was made for another base map, the older epoch counts', () => {
   assert.equal(epochInForce('5', undefined), 5);
   assert.equal(epochInForce('5', ''), 5);
   assert.equal(epochInForce('5', '6-5'), 6);

@@ -5,7 +5,7 @@ import { fullPins } from './full-pins.ts';
 const table = (service: string, used: number): string =>
   `# table: ${service}, type: string, size:204800, used:${used}\n`;
 
-test('a service is named when nine tenths of the pins there can be are used', () => {
+test('a service is named when its stick table is 90% full', () => {
   assert.equal(fullPins(`${table('login', 184_319)}\n${table('game', 0)}`), undefined);
   assert.equal(fullPins(''), undefined);
   assert.match(

@@ -30,7 +30,7 @@ login,login-5,0,0,0,UP,
 login,BACKEND,0,4,182,UP,
 web,BACKEND,0,0,0,DOWN,`;
 
-test('servers are told with their state and requests, backends also without servers', () => {
+test('servers are parsed with their state and requests, and so are backends without servers', () => {
   const servers = observedServers(STATES, STATISTICS);
   assert.deepEqual(servers.get('web'), []);
   assert.deepEqual(servers.get('login')?.[0], {
@@ -44,7 +44,7 @@ test('servers are told with their state and requests, backends also without serv
     allSessions: 170,
   });
 
-  test('down, draining and maintenance are told apart; that the file had it disabled is no maintenance', () => {
+  test('down, drain and maintenance are distinguished, and disabled in the file is not maintenance', () => {
     // HAProxy lists a backend after its servers; the order must not matter.
     const rows = STATISTICS.split('\n');
     const reordered = [rows[0], rows[6], ...rows.slice(1, 6), rows[7]].join('\n');
@@ -63,7 +63,7 @@ test('servers are told with their state and requests, backends also without serv
     }
   });
 
-  test('single facts are found in their answers, and their absence is seen', () => {
+  test('single values are parsed from replies, and missing ones are undefined', () => {
     assert.equal(infoField('Name: HAProxy\ndescription: g 1: x\nPid: 2', 'description'), 'g 1: x');
     assert.equal(infoField('Name: HAProxy', 'description'), undefined);
     const maps = `# id (file) description\n5 (login.map) pattern loaded from file 'login.map' used by map\n-1 (a.map) pattern loaded from file`;
@@ -82,19 +82,19 @@ test('servers are told with their state and requests, backends also without serv
     assert.equal(pinnedServer(''), undefined);
   });
 
-  test('pins survive a reload once the peers section is done with learning', () => {
+  test('stick tables survive a reload once the peers section has synced', () => {
     const peers = (flags: string): string =>
       `0x55: [date] id=holdfast_peers disabled=0 flags=${flags} resync`;
     assert.equal(hasLearned(peers('0x11')), false);
     assert.equal(hasLearned(peers('0x0')), false);
     assert.equal(hasLearned(peers('0x33')), true);
     assert.equal(hasLearned(peers('0x1103')), true);
-    // HAProxy 3.0, which sees at once that there is nobody to learn from.
+    // HAProxy 3.0 sees immediately that there is no peer to sync from.
     assert.equal(hasLearned(peers('0x300003')), true);
     assert.equal(hasLearned(''), true);
   });
 
-  test('the pins are known when the server that stands for that is not in maintenance', () => {
+  test('the stick tables are synced when the flag server is not in maintenance', () => {
     const states = (operational: number, admin: number): string => `1
 # be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_port
 4 holdfast_pins 1 known 127.0.0.1 ${operational} ${admin} 1`;
@@ -103,7 +103,7 @@ test('servers are told with their state and requests, backends also without serv
     assert.equal(arePinsKnown(''), false);
   });
 
-  test('connections of clients are counted over all frontends', () => {
+  test('client connections are counted over all frontends', () => {
     const statistics = `# pxname,svname,conn_tot,h2_open_connections,h2_backend_open_streams,
 one,FRONTEND,7,2,1,
 two,FRONTEND,4,3,0,`;
@@ -113,7 +113,7 @@ two,FRONTEND,4,3,0,`;
   });
 });
 
-test('the streams at a server are those of its service alone', () => {
+test('a server’s streams are only those of its own service', () => {
   const reply = `0x55c6e70667d0: proto=tcpv4 src=127.0.0.1:33242 fe=holdfast_in be=login srv=login-1 ts=00 rc=1
 0x55c6e7066aaa: proto=tcpv4 src=127.0.0.1:33243 fe=holdfast_in be=login srv=login-10 ts=00 rc=1
 0x55c6e7066bbb: proto=tcpv4 src=127.0.0.1:33244 fe=holdfast_in be=shop srv=login-1 ts=00 rc=0

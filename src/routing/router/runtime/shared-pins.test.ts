@@ -7,7 +7,7 @@ import { rangesBetween } from './shared-pins.ts';
 const inside = (id: number, { above, below }: { above: number; below: number }): boolean =>
   id > above && id < below;
 
-test('the ranges between known ids have every other id once and none of the known', () => {
+test('the ranges between known ids cover every other id exactly once', () => {
   const ids = fc.integer({ min: 1, max: 60 });
   fc.assert(
     fc.property(fc.array(ids), ids, (known, id) => {
@@ -17,7 +17,7 @@ test('the ranges between known ids have every other id once and none of the know
   );
 });
 
-test('the other routers are read from what HAProxy says of its peers', () => {
+test('peers are parsed from HAProxy’s reply', () => {
   const reply = [
     '0x55a869ddf740: [23/Nov/2026:01:39:10] id=hp disabled=0 flags=0x6833 resync_timeout=<PAST> task_calls=15',
     '  0x55a869de2850: id=b(remote,active) addr=127.0.0.3:1024 last_status=ESTA last_hdshk=17s',
@@ -28,7 +28,7 @@ test('the other routers are read from what HAProxy says of its peers', () => {
   assert.deepEqual(configuredPeers(''), []);
 });
 
-test('pinned ids are read from the entries of a stick table', () => {
+test('server ids are parsed from stick-table entries', () => {
   const reply = [
     '# table: login, type: string, size:204800, used:2',
     '0x1: key=2F use=0 exp=1 server_id=2222 server_key=s-2',
@@ -37,7 +37,7 @@ test('pinned ids are read from the entries of a stick table', () => {
   assert.deepEqual(pinnedIds(reply), new Set([2222, 7]));
 });
 
-test('the ids in a list are read, the one that stands for no server left out', () => {
+test('the ids in a list are parsed, without the one that means no server', () => {
   assert.deepEqual(listedIds('0x563e80c68510 0\n0x7fcf30047cc0 77\n0x7f 8'), new Set([77, 8]));
   assert.deepEqual(listedIds('Unknown ACL identifier. Please use #<id> or <file>.'), new Set());
 });
