@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { InstanceCount, Service } from '../app/model.ts';
-import { randomFrom } from '../../test/support/random.ts';
+import { seededRandom } from '../load/seeded-random.ts';
 import type { InstanceLoad, LoadSample } from './load.ts';
 import { CALM, scaleByLoad, type ScalerMemory } from './load-scaler.ts';
 
@@ -145,10 +145,10 @@ test('over a day of load it is never too small for long, does not flap, and stay
       fc.double({ min: 0, max: 0.15, noNaN: true }),
       fc.integer({ min: 1, max: 1e6 }),
       (most, noise, seed) => {
-        const random = randomFrom(seed);
+        const random = seededRandom(seed);
         const loads = Array.from({ length: looks }, (_, look) => {
           const ofDay = (1 - Math.cos((2 * Math.PI * look) / looks)) / 2;
-          return most * (0.1 + 0.9 * ofDay) * (1 + noise * (2 * random.next() - 1));
+          return most * (0.1 + 0.9 * ofDay) * (1 + noise * (2 * random() - 1));
         });
         const { counts, changes } = play({ min: 2, max: 12, cpu: 40 }, loads, 'cpu');
         assert.ok(counts.every((count) => count >= 2 && count <= 12));
