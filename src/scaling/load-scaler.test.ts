@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { InstanceCount, Service } from '../app/model.ts';
-import { seededRandom } from '../load/seeded-random.ts';
+import { seededRandom } from '../base/seeded-random.ts';
 import type { InstanceLoad, LoadSample } from './load.ts';
 import { CALM, scaleByLoad, type ScalerMemory } from './load-scaler.ts';
 

@@ -97,7 +97,11 @@ const REFUSED: readonly (readonly [service: object, top: object, word: RegExp])[
     {},
     /routes: each path must lead to one of the services that listen/,
   ],
-  [{ port: 'none', health: {} }, {}, /services\[login\]: .*nobody asks a service with port: none/],
+  [
+    { port: 'none', health: {} },
+    {},
+    /services\[login\]: .*a service with port: none gets no requests or probes/,
+  ],
   [{}, { routes: { login: 'login' } }, /spec\.routes: .*each name in this map must match/],
   [{}, { services: { Login: { image: 'x' } } }, /spec\.services: .*each name in this map must match/],
   [
@@ -120,7 +124,7 @@ const REFUSED: readonly (readonly [service: object, top: object, word: RegExp])[
     { database: { topology: 'single', replicas: { secret: 'a', key: 'b' } } },
     /spec\.database: .*replicas: only topology external has it/,
   ],
-  [{}, { database: undefined }, /spec: .*migrations: there is no database beside it/],
+  [{}, { database: undefined }, /spec: .*migrations: there is no database to migrate/],
   [{}, { migrations: { image: 'a', configMap: 'b' } }, /must not have image together with configMap/],
   [{}, { smoke: [{ path: 'x' }] }, /spec\.smoke\[0\]\.path in body should match/],
   [{}, { paused: 'yes' }, /spec\.paused: expected boolean/],

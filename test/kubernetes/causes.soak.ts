@@ -49,7 +49,7 @@ describe('an application with a problem', { concurrency: true }, () => {
     const log = await followed;
     const [, overAt = ''] = /^(\S+) the drain time is over/m.exec(log) ?? [];
     assert.ok(Date.parse(overAt) - deletedAt >= DRAIN, log);
-    assert.match(log, /all users have been let go/);
+    assert.match(log, /all users have been released/);
     await app.quiet();
     assert.equal(
       (await app.events()).filter(({ reason }) => reason === 'SessionsLost').length,

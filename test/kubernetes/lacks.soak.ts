@@ -47,7 +47,10 @@ describe('an application on a cluster that lacks something', () => {
   });
 
   it('says that the database has no volume since no storage class is the default, and how to name one', async () => {
-    await says(/database: its volume is not provided: this cluster has no default storage class/, REACTION);
+    await says(
+      /database: its volume is not provisioned: this cluster has no default storage class/,
+      REACTION,
+    );
     await says(/Name one: database\.storageClass/, REACTION);
     assert.notEqual((await app.condition('Ready'))?.status, 'True');
   });

@@ -57,9 +57,9 @@ describe('what an App says', () => {
       app.apply(({ database }) => Object.assign(database, { resources: { memory } }));
     const before = await server();
     await reserve('500Gi');
-    await app.until('it is told that no node takes it', REACTION, async () => {
+    await app.until('it is told that it cannot be scheduled', REACTION, async () => {
       const { status, message = '' } = (await app.condition('Ready')) ?? {};
-      return status === 'False' && /keeps running unchanged.*no node takes it/s.test(message);
+      return status === 'False' && /keeps running unchanged.*it cannot be scheduled/s.test(message);
     });
     await logInEverywhere();
     assert.equal((await server())?.metadata.uid, before?.metadata.uid);

@@ -33,7 +33,7 @@ test('scale says how many users had to leave, and explain until when they may st
   const { stdout } = await app.must('explain', away[0]?.user ?? '', '--json');
   assert.match(
     (JSON.parse(stdout) as Explanation).reason,
-    new RegExp(`at ${id}, which leaves, .* for .* s at most`),
+    new RegExp(`at ${id}, which is draining, .* for .* s at most`),
   );
   const { code, stderr } = await scaling.result;
   assert.equal(code, 0);

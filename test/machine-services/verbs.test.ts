@@ -89,7 +89,7 @@ test('the verbs on a running application', async (t) => {
     await refused(['explain', 'alice', '--if', '-login-7'], /no such owner; the owners are login-1, login-2/);
     await refused(['explain', 'alice', '--service', 'nobody'], /there is no service "nobody"/);
     await refused(['explain', 'alice', '--service', 'shop'], /shop is stateless/);
-    await refused(['explain', ''], /an empty key names nobody/);
+    await refused(['explain', ''], /an empty key identifies no user/);
     await refused(['explain'], /missing required argument 'key'/);
   });
 

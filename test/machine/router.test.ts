@@ -60,7 +60,7 @@ test('users come by HTTPS, and renewed files are in force without a failed reque
   await put(app, second);
   await eventually('the second is shown', shows('second'));
   await statusWhen(app, 'its end is told', ({ router }) =>
-    /^the certificate ends on .*, in [23]\.\d days/.test(router.problem ?? ''),
+    /^the certificate expires on .*, in [23]\.\d days/.test(router.problem ?? ''),
   );
   await app.write(`${SECRET}/tls.crt`, third.certificate);
   const refused = await statusWhen(

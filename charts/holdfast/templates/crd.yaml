@@ -139,7 +139,7 @@ spec:
                           - rule: self.all(key, key.matches(r'^[A-Za-z_][A-Za-z0-9_]*$') && size(key) <= 250)
                             message: each name in this map must match ^[A-Za-z_][A-Za-z0-9_]*$ and have at most 250 characters
                           - rule: self.all(name, !(name in ['PORT', 'HOST', 'DATABASE_URL', 'INSTANCE', 'ROUTER_URL']))
-                            message: PORT, HOST, DATABASE_URL, INSTANCE, ROUTER_URL are given by Holdfast itself
+                            message: PORT, HOST, DATABASE_URL, INSTANCE, ROUTER_URL are set by Holdfast itself
                       port:
                         type: string
                         enum:
@@ -305,12 +305,12 @@ spec:
                       - rule: "!has(self.stateful) || !has(self.instances) || !has(self.instances.cpu) && !has(self.instances.memory)"
                         message: "instances: cpu and memory are for stateless services only"
                       - rule: "!has(self.port) || !has(self.health) && !has(self.stateful)"
-                        message: "health, stateful: nobody asks a service with port: none"
+                        message: "health, stateful: a service with port: none gets no requests or probes"
                   x-kubernetes-validations:
                     - rule: self.all(key, key.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(key) <= 40)
                       message: each name in this map must match ^[a-z]([-a-z0-9]*[a-z0-9])?$ and have at most 40 characters
                     - rule: self.all(name, !(name in ['database', 'migrator', 'router', 'routers']))
-                      message: a service cannot be called database, migrator, router, routers, which are parts of every application
+                      message: a service cannot be called database, migrator, router, routers, which are components of every application
                 routes:
                   type: object
                   minProperties: 1
@@ -596,7 +596,7 @@ spec:
                     - rule: (self.topology == 'external') == has(self.url)
                       message: "url: topology external needs it, and no other has it"
                     - rule: self.topology != 'external' || !(has(self.name) || has(self.memory) || has(self.storage) || has(self.storageClass) || has(self.existingSecret) || has(self.resources))
-                      message: "with topology external the server is your own: only url and replicas can stand beside it"
+                      message: "with topology external the server is your own: only url and replicas are allowed"
                     - rule: self.topology in ['replication', 'galera'] || !has(self.instances)
                       message: "instances: only topology replication and galera have several servers"
                     - rule: self.topology in ['replication', 'galera'] || !has(self.failoverTimeout)
@@ -736,11 +736,11 @@ spec:
                 - rule: "!has(self.routes) || self.routes.all(path, self.routes[path] in self.services && !has(self.services[self.routes[path]].port))"
                   message: "routes: each path must lead to one of the services that listen"
                 - rule: "!has(self.migrations) || has(self.database)"
-                  message: "migrations: there is no database beside it"
+                  message: "migrations: there is no database to migrate"
                 - rule: "!has(self.ledger) || has(self.database)"
-                  message: "ledger: there is no database beside it"
+                  message: "ledger: there is no database to store it in"
                 - rule: "!has(self.ledger) || !('ledger' in self.services)"
-                  message: a service cannot be called ledger beside a ledger
+                  message: a service cannot be called ledger when the application has a ledger
             status:
               type: object
               description: What the controller observes and does.

@@ -53,7 +53,7 @@ test('an App that is ready has the status of a machine', () => {
 test('until the controller has seen a change, the App is changing', () => {
   const status = statusOfApp(app({ generation: 2 }));
   assert.equal(status.state, 'changing');
-  assert.match(status.waiting[0]?.reason ?? '', /has not looked/);
+  assert.match(status.waiting[0]?.reason ?? '', /has not observed/);
 });
 
 test('an App without a status is shown too', () => {

@@ -59,7 +59,7 @@ function stateOf(
 function unseenReason({ status }: AppObject): string {
   return Number(status?.['observedGeneration'] ?? 0) === 0
     ? 'no controller has picked it up yet (holdfast doctor checks that one is installed)'
-    : 'the controller has not looked at the latest change yet';
+    : 'the controller has not observed the latest change yet';
 }
 
 /** Reports `changing` until the status shows that the controller has seen the pending overrides. */

@@ -1,4 +1,4 @@
-/** The controller's client for the handoff protocol, which docs/hand-over.md describes. */
+/** The controller's client for the handoff protocol, which docs/session-handoff.md describes. */
 import { z } from 'zod';
 import { errorCode, OperationError } from '../../base/errors.ts';
 import type { Member } from '../../protocol/told-table.ts';
