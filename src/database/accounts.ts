@@ -1,8 +1,7 @@
 /**
- * Who may log in to a server that Holdfast runs, as SQL for its `init_file`: the server carries it out at
- * each start, before it answers anybody. Running it again changes nothing but what was asked for anew
- * (a password, a service more or less). Passwords appear only as the hash that MariaDB stores.
- * The server reads one statement a line and stops at the first that fails.
+ * Generates the SQL that creates the accounts of a server that Holdfast runs. The server runs it as its `init_file` at
+ * each start, before it accepts clients. The SQL is idempotent, and passwords appear only as the hash that MariaDB
+ * stores. The server reads one statement per line and stops at the first that fails.
  */
 
 import { createHash } from 'node:crypto';
@@ -12,11 +11,11 @@ import { TOLERATE_MEMORY_TABLES } from './tables/memory-tables.ts';
 export interface Account {
   readonly user: string;
   readonly password: string;
-  /** Others that hold as well, while the password is being changed. */
+  /** Other passwords that are also valid during a rotation. */
   readonly also?: readonly string[];
 }
 
-/** An account whose password may change at any time. */
+/** Returns a view of an account that always has its current password. */
 export function current(account: () => Account): Account {
   return {
     get user() {
@@ -31,25 +30,28 @@ export function current(account: () => Account): Account {
 export interface DatabaseAccounts {
   /** The application's database, created when it is missing. */
   readonly database: string;
-  /** May do everything; for Holdfast itself. */
+  /** The account that Holdfast itself uses. It has all privileges. */
   readonly admin: Account;
-  /** May do everything within the application's database, but not pass its rights on. */
+  /** Has all privileges on the application's database, without GRANT OPTION. */
   readonly migrator: Account;
-  /** One for each service: may read and change rows and call routines, not change the schema. See also table-rights.ts. */
+  /**
+   * One account per service. It may read and write rows and call routines, but not change the schema. See
+   * table-rights.ts.
+   */
   readonly services: readonly Account[];
-  /** Of a database with several servers, by which its members know each other. */
+  /** The accounts that members use among themselves. Only a database with several servers has them. */
   readonly members?: MemberAccounts;
 }
 
-/** It may only log in with the certificate that the members share, unless its member has none. */
+/** A replication account. It requires the members' shared certificate, unless its member was started without one. */
 export interface ReplicaAccount extends Account {
   readonly hasCertificate?: boolean;
 }
 
 export interface MemberAccounts {
-  /** One for each member: may read the writes of another one. */
+  /** One account per member, with which it replicates from the others. */
   readonly replicas: readonly ReplicaAccount[];
-  /** May write rows that mean nothing, in a database of their own. */
+  /** Writes heartbeat rows, which have a database of their own. */
   readonly heartbeat: Account;
 }
 
@@ -59,52 +61,54 @@ export const adminUser = 'holdfast';
 /** The name of the migrator's account. */
 export const migratorUser = 'holdfast-migrator';
 
-/** The name of a member's account. */
+/** Returns the name of a member's replication account. */
 export function replicaUser(member: string): string {
   return `holdfast-replica-${member}`;
 }
 
 export const heartbeatUser = 'holdfast-heartbeat';
 
-/** Where the rows of the heartbeat are, in a database of their own. */
+/** The table that holds the heartbeat rows. */
 export const HEARTBEAT_TABLE = 'holdfast_heartbeat.beat';
 
-/** Accounts with this prefix are Holdfast's own: one that is no longer wanted is removed. */
+/** Holdfast owns the accounts with this prefix, and drops those whose service no longer exists. */
 const servicePrefix = 'holdfast-service-';
 
-/** The name of a service's account. */
+/** Returns the name of a service's account. */
 export function serviceUser(service: string): string {
   return `${servicePrefix}${service}`;
 }
 
-/** The service whose account it is, or the account itself. */
+/** Returns the service that an account belongs to, or the account's name if it is not a service's. */
 export function serviceOf(user: string): string {
   return user.startsWith(servicePrefix) ? user.slice(servicePrefix.length) : user;
 }
 
-/** From where the migrator and the services may log in, as MariaDB writes hosts. The administrator is at the server itself. */
+/** The MariaDB host patterns from which the migrator and the services may log in. The administrator is always local. */
 export type AccountHosts = readonly string[];
 
-/** How much randomness a password has that Holdfast makes. */
+/** The number of random bytes in a generated password. */
 export const PASSWORD_BYTES = 24;
 
-/** Drills make it for what they write, and remove it. */
+/** The schema that drills create for their writes and drop afterwards. */
 export const DRILL_SCHEMA = 'holdfast_drill';
 
-/** `localhost` is what a client on the Unix socket comes from, 127.0.0.1 one over TCP. */
+/** MariaDB sees a client on the Unix socket as `localhost`, and a local TCP client as 127.0.0.1. */
 export const ownMachine: AccountHosts = ['127.0.0.1', 'localhost'];
 
 /** The Unix socket, and any address. */
 export const anywhere: AccountHosts = ['localhost', '%'];
 
-/** Granted on the whole database. Where a ledger has its tables, table-rights.ts narrows the writes to the other tables. */
+/**
+ * These are granted on the whole database. If it has ledger tables, table-rights.ts limits writes to the other tables.
+ */
 const serviceRights = 'SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE TEMPORARY TABLES';
 const serviceReads = 'SELECT, EXECUTE, CREATE TEMPORARY TABLES';
 
 /**
- * SQL, one statement a line. Accounts without a password that the installation made (anonymous ones, root
- * by its name in the system) are removed, as are accounts of services that are not in `services`, and
- * Holdfast's own for other hosts than theirs.
+ * Returns the SQL, one statement per line. It also drops the installer's passwordless accounts (anonymous users and
+ * socket-authenticated root), the accounts of services that are not in `services`, and Holdfast's accounts for hosts
+ * that are not in `hosts`.
  */
 export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = ownMachine): string {
   return allAccounts(accounts, hosts, makeAccount)
@@ -113,8 +117,8 @@ export function accountsSql(accounts: DatabaseAccounts, hosts: AccountHosts = ow
 }
 
 /**
- * Does the same on a running server whose accounts are not known. Services are connected to it, so their accounts keep the
- * privileges to write that they have. `FOLLOW_TABLES` must come next, and sets those.
+ * Like `accountsSql`, but for a running server whose accounts are unknown. Services are connected to it, so their
+ * accounts keep their current write privileges. The caller must run `FOLLOW_TABLES` next, which sets those.
  */
 export function adoptAccountsSql(accounts: DatabaseAccounts, hosts: AccountHosts): string[] {
   return allAccounts(accounts, hosts, (grant) => {
@@ -137,7 +141,7 @@ function allAccounts(
     `CREATE DATABASE IF NOT EXISTS ${quotedName(accounts.database)}`,
     ...dropUsers(unwanted(accounts, hosts)),
     ...grants(accounts, hosts).flatMap(make),
-    // No other member may read from a server that has just started, until its agent has proven the data.
+    // No other member may replicate from a server that has just started, until its agent has verified the data.
     ...(accounts.members?.replicas ?? []).map(
       ({ user }) => `ALTER USER ${accountNames(user, hosts).join(', ')} ACCOUNT LOCK`,
     ),
@@ -145,9 +149,9 @@ function allAccounts(
 }
 
 /**
- * Statements that bring a running server from the accounts `before` to `after`. Only what differs is
- * touched, and an account never lacks its rights in between. The administrator comes last: until then its
- * old password goes on, so a change that was broken off can be repeated.
+ * Returns the statements that change a running server's accounts from `before` to `after`. They touch only what
+ * differs, and no account loses its privileges in between. The administrator comes last, so its old password stays
+ * valid and an interrupted change can be repeated.
  */
 export function accountsChangeSql(
   before: DatabaseAccounts,
@@ -168,7 +172,7 @@ export function accountsChangeSql(
   return [...drops, ...changes];
 }
 
-/** Each member has its own of what is made here, so nothing of it is sent to the others. */
+/** Each member creates these objects locally, so they stay out of the binary log. */
 const memberStatements = [
   'SET SESSION sql_log_bin = 0',
   'CREATE DATABASE IF NOT EXISTS holdfast_heartbeat',
@@ -176,14 +180,14 @@ const memberStatements = [
   TOLERATE_MEMORY_TABLES,
 ];
 
-/** An account with what it may do. */
+/** An account with its privileges. */
 interface Grant extends ReplicaAccount {
   readonly rights: readonly string[];
   readonly options: string;
   readonly hosts: AccountHosts;
 }
 
-/** The administrator first. */
+/** Lists all accounts with their privileges, starting with the administrator. */
 function grants(
   { database, admin, migrator, services, members }: DatabaseAccounts,
   hosts: AccountHosts,
@@ -204,7 +208,8 @@ function grants(
 
 function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHosts): Grant[] {
   const rights = [`SELECT, INSERT, DELETE ON ${HEARTBEAT_TABLE}`];
-  // MariaDB keeps one connection for administrators. Clients whose writes wait for a replica take all others, and keep them.
+  // MariaDB reserves one connection for CONNECTION ADMIN. A replica needs it, because clients that wait for a
+  // semi-synchronous acknowledgement can take and hold all the others.
   const reads = ['REPLICATION SLAVE, CONNECTION ADMIN ON *.*'];
   return [
     ...replicas.map((login) => ({ ...login, rights: reads, options: '', hosts })),
@@ -212,7 +217,7 @@ function memberGrants({ replicas, heartbeat }: MemberAccounts, hosts: AccountHos
   ];
 }
 
-/** Making the account anew takes away whatever it had before, in one atomic statement. */
+/** CREATE OR REPLACE USER removes all earlier privileges in one atomic statement. */
 function makeAccount(grant: Grant): string[] {
   const { rights, options } = grant;
   return namesOf(grant).flatMap((name) => [
@@ -231,12 +236,15 @@ function namesOf({ user, hosts }: Grant): string[] {
   return accountNames(user, hosts);
 }
 
-/** The account's name for each host that it may come from, as SQL. */
+/** Returns the quoted `user@host` name for each host. */
 export function accountNames(user: string, hosts: AccountHosts): string[] {
   return hosts.map((host) => `${quotedName(user)}@${quotedName(host)}`);
 }
 
-/** A condition on `mysql.global_priv`; `invalid` is the password of a root that logs in by its system name. */
+/**
+ * Returns a condition on `mysql.global_priv` that selects the accounts to drop. A socket-authenticated root has the
+ * password `invalid`.
+ */
 function unwanted(accounts: DatabaseAccounts, hosts: AccountHosts): string {
   const services = accounts.services.map(({ user }) => `, ${hexText(user)}`).join('');
   const elsewhere = grants(accounts, hosts).map(
@@ -248,7 +256,7 @@ function unwanted(accounts: DatabaseAccounts, hosts: AccountHosts): string {
   return `${hasNoPassword} OR (${isOld}) OR ${elsewhere.join(' OR ')}`;
 }
 
-/** DROP USER takes names only, so the statement is put together on the server. */
+/** DROP USER accepts only literal names, so the statement is built on the server. */
 function dropUsers(condition: string): string[] {
   return [
     'SET SESSION group_concat_max_len = 1048576',
@@ -257,13 +265,13 @@ function dropUsers(condition: string): string[] {
   ];
 }
 
-/** What `mysql_native_password` stores: SHA-1 of the SHA-1, in upper case hex. */
+/** Returns the hash that `mysql_native_password` stores: SHA-1 of the SHA-1, in upper-case hex. */
 function passwordHash(password: string): string {
   const once = createHash('sha1').update(password).digest();
   return `*${createHash('sha1').update(once).digest('hex').toUpperCase()}`;
 }
 
-/** A name is quoted the same way in every sql_mode. */
+/** Quotes an identifier with backticks, which works in every sql_mode. */
 export function quotedName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }
@@ -272,7 +280,7 @@ function grantedDatabase(name: string): string {
   return `${quotedName(grantPattern(name))}.*`;
 }
 
-/** In GRANT a database's name is a pattern, in which `_` and `%` stand for other characters. */
+/** Escapes a database name for GRANT, where `_` and `%` are wildcards. */
 export function grantPattern(database: string): string {
   return database.replaceAll(/[\\_%]/g, '\\$&');
 }

@@ -1,7 +1,7 @@
 /**
- * The URL of a MariaDB database, `mysql://user:password@host:port/database`, as services get it in
- * DATABASE_URL and users write it for a server of their own. User, password and database are
- * percent-encoded. A message never holds a password: `redacted` says how a URL is shown.
+ * Parses and builds database URLs of the form `mysql://user:password@host:port/database`, which services get in
+ * DATABASE_URL and users write for an external server. User, password and database are percent-encoded. No message
+ * contains a password: use `redacted` to show a URL.
  */
 
 import type { ConnectionOptions, SslOptions } from 'mysql2';
@@ -11,12 +11,12 @@ import { UserError } from '../base/errors.ts';
 export interface ConnectionTarget {
   readonly user: string;
   readonly password: string;
-  /** A name or an address; IPv6 without brackets. */
+  /** A host name or IP address. An IPv6 address has no brackets. */
   readonly host: string;
   readonly port: number;
-  /** None: the server, not one of its databases. */
+  /** Without it the URL names the server only. */
   readonly database?: string;
-  /** `required` encrypts, `verified` also checks that the server is who it says. None: plain. */
+  /** `required` encrypts the connection, and `verified` also verifies the server's identity. The default is no TLS. */
   readonly tls?: 'required' | 'verified';
 }
 
@@ -24,10 +24,10 @@ const protocols = new Set(['mysql:', 'mariadb:']);
 
 const defaultPort = 3306;
 
-/** How long a connection may take to be made, in ms. */
+/** The connect timeout, in ms. */
 const connectTimeoutMs = 10_000;
 
-/** Names that a URL takes for a way up or down its path, however they are encoded. */
+/** URLs treat these names as relative path segments, however they are encoded. */
 const pathSteps = new Set(['.', '..']);
 
 /**
@@ -44,9 +44,9 @@ export function connectionUrl(target: ConnectionTarget): string {
 }
 
 /**
- * Reads `mysql://` and `mariadb://`. Of the parameters only `ssl-mode` (REQUIRED, VERIFY_CA,
- * VERIFY_IDENTITY, DISABLED) and `ssl` (true, false) are heeded; others are for the services.
- * Throws `UserError`, without the password, when it is not such a URL.
+ * Parses a `mysql://` or `mariadb://` URL. It reads only the parameters `ssl-mode` (REQUIRED, VERIFY_CA,
+ * VERIFY_IDENTITY, DISABLED) and `ssl` (true, false), and leaves the others to the services.
+ * @throws UserError, without the password, if the URL is invalid
  */
 export function parseConnectionUrl(text: string): ConnectionTarget {
   const url = readable(text);
@@ -62,14 +62,14 @@ export function parseConnectionUrl(text: string): ConnectionTarget {
   };
 }
 
-/** Several URLs with spaces or line ends between them. Throws like `parseConnectionUrl`. */
+/** Splits a whitespace-separated list of URLs. Throws like `parseConnectionUrl`. */
 export function separateUrls(text: string): string[] {
   const urls = text.split(/\s+/).filter((url) => url !== '');
   for (const url of urls) parseConnectionUrl(url);
   return urls;
 }
 
-/** The URL as it may be shown: `***` for the password, no parameters. Never throws. */
+/** Returns the URL for display, with `***` as the password and no parameters. Never throws. */
 export function redacted(url: string): string {
   try {
     const { user, host, port, database } = parseConnectionUrl(url);
@@ -78,12 +78,12 @@ export function redacted(url: string): string {
       ':***@',
     );
   } catch {
-    // Whatever is wrong with it, parts of the password may be anywhere in it.
+    // In a malformed URL, parts of the password may be anywhere.
     return '(a URL that cannot be read)';
   }
 }
 
-/** What mysql2 needs to connect to `url`. Throws like `parseConnectionUrl`. */
+/** Returns the mysql2 options for `url`. Throws like `parseConnectionUrl`. */
 export function connectionOptions(url: string): ConnectionOptions {
   const { user, password, host, port, database, tls } = parseConnectionUrl(url);
   const ssl: SslOptions | undefined = tls && {

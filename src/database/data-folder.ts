@@ -1,6 +1,6 @@
 /**
- * Makes a server's data folder. It is built under another name beside its place and moved there when it
- * is complete, so a folder with the right name is always a whole one, however the maker ended.
+ * Initializes a server's data directory. It is built under a temporary name and renamed when it is complete, so a
+ * directory with the final name is always complete, even after a crash.
  */
 
 import { spawn } from 'node:child_process';
@@ -14,27 +14,28 @@ import { installedZones } from './time-zones/installed-zones.ts';
 import { timeZoneTables } from './time-zones/zone-tables.ts';
 
 export interface DataFolderOptions {
-  /** Where the data will be; nothing happens when it is there and not empty. */
+  /** The data directory. Nothing happens if it exists and is not empty. */
   readonly folder: string;
-  /** Where programs are looked for, as in PATH. */
+  /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
   readonly signal: AbortSignal;
 }
 
-/** How long the system tables may take to be made, in ms; a second is usual. */
+/** The timeout for creating the system tables, in ms. It usually takes a second. */
 const installTimeoutMs = 120_000;
 
-/** How much of the installer's output is kept for a message, in characters. */
+/** How many characters of the installer's output are kept for the error message. */
 const keptOutput = 4_000;
 
 /**
- * Makes `folder` with MariaDB's system tables, the time zones of this system, no test database and no account that can log in without
- * being this user or root of the system. Returns whether it had to be made.
- * Throws `UserError` when the server is not installed, `OperationError` when the installer fails.
+ * Creates `folder` with MariaDB's system tables and this system's time zones. It has no test database, and only this OS
+ * user or root can log in.
+ * @returns whether the directory had to be created
+ * @throws UserError if MariaDB is not installed, and OperationError if the installer fails
  */
 export async function initialiseDataFolder(options: DataFolderOptions): Promise<boolean> {
   const { signal } = options;
-  // An empty directory is replaced, and a link to one stays.
+  // An empty directory is replaced, but a symlink to it is kept.
   const folder = await realpath(options.folder).catch(() => options.folder);
   if (existsSync(folder) && (await readdir(folder)).length > 0) return false;
   const installer = requireProgram('mariadb-install-db', options.searchPath);
@@ -42,7 +43,7 @@ export async function initialiseDataFolder(options: DataFolderOptions): Promise<
   const parent = dirname(folder);
   signal.throwIfAborted();
   const unfinished = await unfinishedFolder(folder);
-  // In a folder that it shares, another server that starts would remove its temporary tables.
+  // In a shared temporary folder, another server's start would delete this one's temporary tables.
   const temporary = await mkdtemp(join(parent, leftoverPrefix(folder)));
   try {
     const zones = await writeTimeZones(temporary);
@@ -53,11 +54,11 @@ export async function initialiseDataFolder(options: DataFolderOptions): Promise<
   }
 }
 
-/** No `--user`: with it the installer would change the owner of the system's plugins. */
+/** `--user` is left out because it would make the installer change the owner of the system's plugins. */
 function installerArguments(folder: string, timeZones: string): string[] {
   return [
     '--no-defaults',
-    // Names of hosts are not used, so none need be resolved.
+    // Accounts use no host names, so the host name need not resolve.
     '--force',
     '--skip-test-db',
     '--auth-root-socket-user=root',
@@ -66,7 +67,10 @@ function installerArguments(folder: string, timeZones: string): string[] {
   ];
 }
 
-/** Without them CONVERT_TZ gives NULL for a zone by its name. Filled before there is a binary log, so each server has its own. */
+/**
+ * Without the time zone tables, CONVERT_TZ returns NULL for a named zone. They are filled before there is a binary log,
+ * so each server has its own.
+ */
 async function writeTimeZones(folder: string): Promise<string> {
   const path = join(folder, 'time-zones.sql');
   await writeFile(path, `${timeZoneTables(await installedZones()).join('\n')}\n`);
@@ -79,7 +83,7 @@ async function install(
   { signal, searchPath, temporary }: DataFolderOptions & { readonly temporary: string },
 ): Promise<void> {
   const ended = AbortSignal.any([signal, AbortSignal.timeout(installTimeoutMs)]);
-  // A group of its own, so that the server which the script starts can be ended with it.
+  // The script gets its own process group, so that the server that it starts can be killed with it.
   const child = spawn(installer, args, {
     detached: true,
     env: { PATH: searchPath, TMPDIR: temporary },
@@ -109,7 +113,7 @@ async function install(
   }
 }
 
-/** False when somebody else was faster: then theirs stays. */
+/** Returns false if another process finished first. Its directory is kept. */
 async function moveIntoPlace(unfinished: string, folder: string): Promise<boolean> {
   try {
     await rename(unfinished, folder);
@@ -132,8 +136,8 @@ function leftoverPrefix(folder: string): string {
 }
 
 /**
- * An empty folder beside `folder`, for what is to take its place once it is whole. What runs left that were killed is removed: one
- * that is still at work loses its folder, fails, and can be repeated.
+ * Creates an empty staging folder beside `folder`, and removes those of earlier runs. A run that is still in progress
+ * loses its folder, fails, and can be repeated.
  */
 export async function unfinishedFolder(folder: string): Promise<string> {
   const [parent, prefix] = [dirname(folder), leftoverPrefix(folder)];
@@ -144,8 +148,8 @@ export async function unfinishedFolder(folder: string): Promise<string> {
 }
 
 /**
- * An empty folder below `parent`, for a server's temporary files: they can be larger than the memory or disk that
- * /tmp is on, and a server that starts removes whatever another one has in the same folder.
+ * Creates an empty folder under `parent` for a server's temporary files. They may not fit in /tmp, and a starting
+ * server deletes the files of any other server that shares the folder.
  */
 export async function emptyTemporaryFolder(parent: string): Promise<string> {
   const folder = join(parent, 'temporary');

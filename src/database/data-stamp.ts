@@ -11,11 +11,14 @@ import { serverPaths } from './single-server.ts';
 export const stampSchema = z.object({
   /** The id of the database. Members take it from the lease. */
   history: z.string(),
-  /** Never decreases within one history. Members take it from the lease, and a single server counts it up itself. */
+  /** Never decreases within one history. Members take it from the lease, and a single server increments it itself. */
   epoch: z.int(),
-  /** The data was last used by a single server, so no member has its latest writes. */
+  /** The data was last used by a single server, so no other member has its latest writes. */
   isSingle: z.boolean().default(false),
-  /** Only in a record: a person has accepted the data of a single server as it is, and the server gives it this history. */
+  /**
+   * Set only in a record: the operator has accepted a single server's data as it is, and the server will stamp it with
+   * this history.
+   */
   isAccepted: z.literal(true).optional(),
 });
 
@@ -24,7 +27,7 @@ export const ANY_HISTORY = '';
 
 export type DataStamp = z.infer<typeof stampSchema>;
 
-/** What a server's folder holds. Data of a release without stamps has none. */
+/** What a server's folder contains. Data written by a release that predates stamps has no stamp. */
 export interface StoredData {
   readonly hasData: boolean;
   readonly stamp: DataStamp | undefined;
@@ -41,12 +44,12 @@ export function writeStamp(folder: string, stamp: DataStamp): Promise<void> {
   return writeJson(stampFile(folder), stamp);
 }
 
-/** Reads a stamp or a record. A file that is missing or corrupt proves nothing, so both give undefined. */
+/** Reads a stamp or a record. Returns undefined for a missing or corrupt file, since neither proves anything. */
 export async function readStampFile(path: string): Promise<DataStamp | undefined> {
   return parseStamp(await readIfThere(path));
 }
 
-/** As `readStampFile`, from the text. */
+/** Like `readStampFile`, but takes the file's text. */
 export function parseStamp(text: string | undefined): DataStamp | undefined {
   try {
     return text === undefined ? undefined : stampSchema.parse(JSON.parse(text));
@@ -55,7 +58,7 @@ export function parseStamp(text: string | undefined): DataStamp | undefined {
   }
 }
 
-/** Why the data is not what the record describes, or undefined when it is. Without a record any data is right. Pure. */
+/** Returns why the data does not match the record, or undefined if it does. Without a record any data matches. Pure. */
 export function recordMismatch(
   record: DataStamp | undefined,
   { hasData, stamp }: StoredData,

@@ -14,8 +14,8 @@ const PROCEDURE = 'mysql.holdfast_log_no_values';
 const MINIMAL_IMAGE = 'SET SESSION binlog_row_image = MINIMAL';
 
 /**
- * Each of these changes how the session logs, and may be refused. The first works on Holdfast's own servers, the second for an
- * account with BINLOG ADMIN on any server.
+ * Each of these statements changes how the session logs, and may be refused. The first works on Holdfast's own servers,
+ * and the second on any server for an account with BINLOG ADMIN.
  */
 export const BEFORE_ERASURE: readonly string[] = [`CALL ${PROCEDURE}()`, MINIMAL_IMAGE];
 

@@ -1,16 +1,17 @@
-/** What whoever has changed the tables does before others go on. */
+/** Updates the services' table privileges right after a schema change. */
 import { createConnection } from 'mysql2/promise';
 import { migratorUser } from './accounts.ts';
 import { connectionOptions, parseConnectionUrl } from './connection-url.ts';
 import { FOLLOW_TABLES } from './table-rights.ts';
 import { timedQuery } from './timed-query.ts';
 
-/** In ms. */
+/** The timeout for connecting and for the call, in ms. */
 const TIMEOUT = 5_000;
 
 /**
- * Gives services their rights to the tables that there are now, where Holdfast's own server has the database. It never rejects:
- * whoever looks after the server does the same a moment later. @param url of the migrator
+ * Grants services their privileges on the tables that exist now, if Holdfast runs the server. It never rejects, because
+ * the server's supervisor does the same a moment later.
+ * @param url the migrator's URL
  */
 export async function followTables(url: string): Promise<void> {
   if (parseConnectionUrl(url).user !== migratorUser) return;
@@ -24,6 +25,6 @@ export async function followTables(url: string): Promise<void> {
       connection.destroy();
     }
   } catch {
-    // The server is gone, or is not Holdfast's.
+    // The server is unreachable, or Holdfast does not manage it.
   }
 }

@@ -1,11 +1,14 @@
-/** How a connection to the database is given up. */
+/** Closes a database connection without hanging. */
 import type { Connection } from 'mysql2/promise';
 import { sleep } from '../base/sleep.ts';
 
-/** How long the server has to say goodbye; ms. */
+/** How long to wait for the server to close the connection, in ms. */
 const PATIENCE = 1_000;
 
-/** A proxy in between may keep a connection open whose server has gone: nobody waits for that. */
+/**
+ * Closes gracefully if possible. The wait is short, because a proxy may keep a connection open after its server is
+ * gone.
+ */
 export async function leaveDatabase(connection: Connection | undefined): Promise<void> {
   if (connection === undefined) return;
   await Promise.race([connection.end().catch(() => undefined), sleep(PATIENCE, undefined, { ref: false })]);

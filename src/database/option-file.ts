@@ -1,4 +1,6 @@
-/** In an options file a bare `#` starts a comment and a backslash an escape; inside quotes only the latter. */
+/**
+ * Quotes a value for an option file. Outside quotes `#` starts a comment, and a backslash starts an escape everywhere.
+ */
 export function quotedOption(text: string): string {
   return `"${text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')}"`;
 }

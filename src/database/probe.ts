@@ -1,6 +1,6 @@
 /**
- * Whether a database can be used: a new connection that logs in and gets an answer to SELECT 1. This is
- * readiness and liveness of a server; it says nothing of replication.
+ * Probes a database by opening a new connection and running SELECT 1. This serves as a server's readiness and liveness
+ * check, and says nothing about replication.
  */
 
 import { createConnection, type Connection } from 'mysql2/promise';
@@ -9,16 +9,19 @@ import { errorNumber } from './server-error.ts';
 
 export type DatabaseAnswer =
   | { readonly answers: true }
-  /** `refused`: the server is there, but not with this user, password or database. `isFull`: it has no connection left. */
+  /**
+   * `refused` means that the server rejected the user, password or database. `isFull` means that it has no connections
+   * left.
+   */
   | { readonly answers: false; readonly refused: boolean; readonly isFull?: true; readonly reason: string };
 
-/** Access denied for the user, access denied to the database, no such database. */
+/** The error numbers for access denied and for an unknown database. */
 const refusals = new Set([1045, 1044, 1049, 1698]);
 const TOO_MANY_CONNECTIONS = 1040;
 
 /**
- * Asks once, for at most `timeoutMs`. Never rejects but for a URL that can't be read (`UserError`); an
- * aborted probe is one without an answer.
+ * Probes once, for at most `timeoutMs`. An aborted probe counts as no response.
+ * @throws UserError only for an invalid URL
  */
 export async function probeDatabase(
   url: string,
@@ -42,7 +45,7 @@ export async function probeDatabase(
   const ask = async (): Promise<DatabaseAnswer> => {
     connection = await createConnection({ ...options, connectTimeout: timeoutMs });
     if (!ended.aborted) await connection.query('SELECT 1');
-    // A goodbye: the server writes a warning about connections that just break off.
+    // Close gracefully, because the server logs a warning for each aborted connection.
     await connection.end();
     return { answers: true };
   };
@@ -54,7 +57,7 @@ export async function probeDatabase(
   }
 }
 
-/** Whether the server is there, but not for this user, password or database. */
+/** Returns whether the server is up but rejected the user, password or database. */
 export function isRefusal(error: unknown): boolean {
   return refusals.has(errorNumber(error) ?? 0);
 }

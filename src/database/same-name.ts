@@ -1,8 +1,10 @@
 import { UserError } from '../base/errors.ts';
 
 /**
- * The data is in a database of the name that it was made under: another name would show an empty one.
- * @param kept undefined while there is no data. @throws UserError
+ * Rejects a change of `database.name`. The data stays under its original name, so a new name would show an empty
+ * database.
+ * @param kept the original name, or undefined if there is no data yet
+ * @throws UserError
  */
 export function requireSameName(kept: string | undefined, wanted: string): void {
   if (kept === undefined || kept === wanted) return;

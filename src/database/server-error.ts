@@ -1,13 +1,16 @@
-/** What an error of a statement says: a refusal of the server has a number, a lost connection has none. */
+/** Classifies query errors. An error from the server has a number, and a lost connection has none. */
 
-/** As in MariaDB's list of error codes; undefined when it was not the server that refused. */
+/** Returns MariaDB's error number, or undefined if the error did not come from the server. */
 export function errorNumber(error: unknown): number | undefined {
   const { errno } = (error ?? {}) as { errno?: unknown };
-  // Those of the operating system are negative.
+  // Operating system errors have negative numbers.
   return typeof errno === 'number' && errno > 0 ? errno : undefined;
 }
 
-/** For a statement that may be refused. @throws the error itself when the connection is lost by it */
+/**
+ * Returns the error number of a statement that the server rejected.
+ * @throws the error itself if the connection was lost
+ */
 export function refusalNumber(error: unknown): number {
   const number = errorNumber(error);
   if (number === undefined || (error as { fatal?: unknown }).fatal === true) throw error;

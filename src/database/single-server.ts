@@ -1,7 +1,7 @@
 /**
- * How one MariaDB server of its own is configured. Everything it reads lies in folders of its own:
- * the data, the options and the accounts. The options file is the only one that is read, so nothing in
- * /etc changes what the server does. A commit that was acknowledged survives a kill and a power cut.
+ * Generates the option file and arguments of a MariaDB server, for every topology. The server reads its data, options
+ * and accounts only from its own folders, so nothing in /etc affects it. An acknowledged commit survives a kill and a
+ * power cut.
  */
 
 import { join } from 'node:path';
@@ -12,65 +12,67 @@ import { quotedOption } from './option-file.ts';
 import { binlogFileSize } from './storage/binlog-retention.ts';
 import { gcacheSize } from './storage/gcache.ts';
 
-/** Where the parts of one server lie. */
+/** The paths of one server's files. */
 export interface ServerPaths {
-  /** The data folder, as made by `initialiseDataFolder`. */
+  /** The data directory, created by `initialiseDataFolder`. */
   readonly data: string;
-  /** The options file. */
+  /** The option file. */
   readonly defaults: string;
-  /** The SQL of `accountsSql`; holds password hashes, so its mode is 0600. */
+  /** The file with the SQL from `accountsSql`. It contains password hashes, so its mode is 0600. */
   readonly accounts: string;
 }
 
-/** What is decided outside: `folder` is the server's own folder, `memory` the buffer pool in bytes. */
+/**
+ * The inputs of the configuration. `folder` is the server's own folder, and `memory` is the buffer pool size in bytes.
+ */
 export interface SingleServerOptions {
   readonly folder: string;
   readonly socketPath: string;
   readonly port: number;
   readonly memory: number;
-  /** A server that is run by root refuses to start unless told that this is meant. */
+  /** MariaDB refuses to run as root unless it is explicitly told to. */
   readonly runsAsRoot: boolean;
-  /** Where options and accounts lie when not in `folder`; they are written anew at each start. */
+  /** The folder for the option and account files, which are rewritten at each start. The default is `folder`. */
   readonly scratch?: string;
-  /** Where it listens; without it on this machine only. `*`: on every address, IPv4 and IPv6. */
+  /** The address to listen on. The default is loopback, and `*` means every IPv4 and IPv6 address. */
   readonly bindAddress?: string;
-  /** For one of several servers of a database. */
+  /** Set for a replication member. */
   readonly replication?: ReplicationOptions;
-  /** For one of several servers that form a Galera cluster. */
+  /** Set for a Galera member. */
   readonly galera?: GaleraOptions;
-  /** Where large sorts and table changes put their files; must exist. Without it the system's place. */
+  /** An existing folder for the temporary files of large sorts and ALTER TABLE. The default is the system's. */
   readonly temporary?: string;
   /** The size of the volume in bytes, by which binary logs and the gcache are sized. Without it they get their smallest sizes. */
   readonly volumeSize?: number;
 }
 
 export interface ReplicationOptions {
-  /** Different for each member; at least 1. */
+  /** Unique for each member, and at least 1. */
   readonly serverId: number;
-  /** As a replica it takes back what nobody has acknowledged before it ended. */
+  /** A server that starts as a replica truncates the transactions that were unacknowledged when it exited. */
   readonly as: 'primary' | 'replica';
-  /** By which the others know this start. */
+  /** The run id by which the other members know this start. */
   readonly life: string;
-  /** The certificate of the members lies beside the data. */
+  /** The members' shared certificate is stored beside the data directory. */
   readonly isEncrypted: boolean;
 }
 
-/** The content of the options file (to be written at `paths.defaults`) and the arguments of `mariadbd`. */
+/** The content of the option file, to be written to `paths.defaults`, and the arguments for `mariadbd`. */
 export interface SingleServer {
   readonly paths: ServerPaths;
   readonly defaultsFile: string;
   readonly args: readonly string[];
 }
 
-/** Linux keeps the path of a Unix socket in 108 bytes, the last of which is zero. */
+/** Linux stores a Unix socket's path in 108 bytes, including the terminating zero. */
 const longestSocketPath = 107;
 
-/** Of a member. Without them MariaDB 11.4 makes a certificate at each start, which takes seconds. */
+/** A member's TLS options. Without them MariaDB 11.4 generates a certificate at each start, which takes seconds. */
 const certificateLines = ['ca', 'cert', 'key']
   .map((part) => `\nssl-${part} = ../${GROUP_CERTIFICATE}`)
   .join('');
 
-/** The paths of the server whose own folder is `folder`, with options and accounts in `scratch`. */
+/** Returns the paths for a server in `folder`, whose option and account files are in `scratch`. */
 export function serverPaths(folder: string, scratch = folder): ServerPaths {
   return {
     data: join(folder, 'data'),
@@ -80,8 +82,8 @@ export function serverPaths(folder: string, scratch = folder): ServerPaths {
 }
 
 /**
- * Decides options and arguments; `mariadbd` is started with them directly.
- * Throws `UserError` when the socket's path is longer than the system allows.
+ * Returns the options and arguments with which `mariadbd` is started directly.
+ * @throws UserError if the socket path is longer than the system allows
  */
 export function singleServer(options: SingleServerOptions): SingleServer {
   if (Buffer.byteLength(options.socketPath) > longestSocketPath) {
@@ -96,7 +98,7 @@ export function singleServer(options: SingleServerOptions): SingleServer {
   return { paths, defaultsFile: defaultsFile(options, paths), args };
 }
 
-/** The buffer pool in bytes, as an options file has it. */
+/** Reads the buffer pool size in bytes from an option file. */
 export function memoryIn(options: string): number | undefined {
   const [, bytes] = /^innodb-buffer-pool-size = (\d+)$/m.exec(options) ?? [];
   return bytes === undefined ? undefined : Number(bytes);
@@ -137,14 +139,18 @@ ${replication === undefined ? '' : replicationLines(replication, volumeSize)}${g
 }
 
 /**
- * A member begins read-only, and is told by its agent what it is. A commit waits for the acknowledgement before anybody sees
- * what it has changed, however long that takes. A replica applies together what was committed together, in the same order: one
- * thread alone would fall behind a busy primary, and whoever takes over has to apply the rest first. Migrations may make
- * triggers and functions: rows are replicated, not statements, so they cannot come out differently elsewhere. From 11.4 on a server
- * purges no binary log unless a replica is connected to it, and none ever is to the last replica, so that rule is turned off.
- *
- * A relay log is rotated with the binary log that it is read from, which happens between transactions. Its own limit stays at the
- * maximum, because that one splits a statement, and mariadb-binlog silently drops such a statement when the relay log is replayed.
+ * Returns the option lines for a replication member.
+ * - It starts read-only, until its agent assigns its role.
+ * - A commit waits for the acknowledgement, without a timeout, before its changes become visible.
+ * - A replica applies a commit group in parallel and keeps the commit order. A single thread would fall behind a busy
+ *   primary, and a new primary must apply its backlog first.
+ * - Migrations may create triggers and functions. Replication is row-based, so they cannot give different results on a
+ *   replica.
+ * - From 11.4 on, a server purges no binary log unless a replica is connected to it. The last replica never has one, so
+ *   that rule is turned off.
+ * - A relay log is rotated with its source binary log, which happens between transactions. Its own size limit stays at
+ *   the maximum, because that limit splits statements, and mariadb-binlog silently drops a split statement during a
+ *   replay.
  */
 function replicationLines(
   { serverId, as, life, isEncrypted }: ReplicationOptions,

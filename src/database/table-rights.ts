@@ -27,7 +27,10 @@ const PROCEDURE = 'mysql.holdfast_table_rights';
 /** Grants the privileges for the tables that exist now. */
 export const FOLLOW_TABLES = `CALL ${PROCEDURE}()`;
 
-/** Creates what `FOLLOW_TABLES` calls, one statement a line. The administrator must exist at localhost. */
+/**
+ * Returns the single-line statements that create the procedure behind `FOLLOW_TABLES`. The administrator must exist at
+ * localhost.
+ */
 export function tableRightsSql(database: string, hosts: AccountHosts): string[] {
   return migratorProcedure(PROCEDURE, body(database), hosts);
 }

@@ -1,19 +1,19 @@
 /**
- * Asks a database for at most so long. The driver's own time limit goes on after the connection is lost, and with it the process;
- * and it never answers what was asked on a connection that is closed meanwhile.
+ * Runs a query with a timeout. The driver's own timer keeps running after the connection is lost, which keeps the
+ * process alive. The driver also never settles a query whose connection is closed in the meantime.
  */
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
 export interface TimedQuery {
   readonly sql: string;
   readonly values?: readonly (string | number)[];
-  /** In ms. */
+  /** The timeout, in ms. */
   readonly timeout: number;
   /** Aborted when the connection is closed. */
   readonly closed?: AbortSignal;
 }
 
-/** @throws an error that is `fatal` when there is no answer: the question may still be under way */
+/** @throws an error with `fatal` set if there is no response, since the query may still be running */
 export async function timedQuery(
   connection: Connection,
   { sql, values = [], timeout, closed }: TimedQuery,

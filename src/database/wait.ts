@@ -1,6 +1,6 @@
 /**
- * Waiting for a database: looks again and again until there is nothing left to wait for, says what it waits
- * for, and gives up in time. `waitForDatabase` is the simplest of these waits.
+ * Polls a database until a condition holds, reports what it is waiting for, and gives up after a timeout.
+ * `waitForDatabase` is the simplest such wait.
  */
 
 import { OperationError } from '../base/errors.ts';
@@ -8,27 +8,27 @@ import { sleepOrThrow } from '../base/sleep.ts';
 import { redacted } from './connection-url.ts';
 import { probeDatabase } from './probe.ts';
 
-/** What is still missing, and for how long it has been waited for, in ms. */
+/** Reports what is still missing, and how many ms the wait has lasted. */
 export type ReportWait = (missing: string, waitedMs: number) => void;
 
 export interface Wait {
-  /** Says what is still missing, or undefined when nothing is. What it throws ends the wait. */
+  /** Returns what is still missing, or undefined if nothing is. An exception ends the wait. */
   readonly look: (signal: AbortSignal) => Promise<string | undefined>;
   readonly timeoutMs: number;
-  /** Ends the wait, which then rejects with the reason of the signal. */
+  /** Cancels the wait, which then rejects with the signal's reason. */
   readonly signal: AbortSignal;
-  /** Called for the first thing that is missing, for each other one, and every 10 s. */
+  /** Called whenever the missing thing changes, and otherwise every 10 s. */
   readonly waiting: ReportWait;
 }
 
-/** Between two looks, and between two reports of the same; ms. */
+/** The intervals between polls and between repeated reports, in ms. */
 const intervalMs = 1_000;
 const reportMs = 10_000;
 
-/** How long one answer of the database may take, in ms. */
+/** The timeout of one probe, in ms. */
 const answerMs = 5_000;
 
-/** Throws `OperationError` that names what is missing when `timeoutMs` is over. */
+/** @throws OperationError that names what is still missing after `timeoutMs` */
 export async function waitUntil({ look, timeoutMs, signal, waiting }: Wait): Promise<void> {
   const startedAt = performance.now();
   let said: { missing: string; at: number } | undefined;
@@ -52,13 +52,16 @@ export async function waitUntil({ look, timeoutMs, signal, waiting }: Wait): Pro
 
 export interface DatabaseWait extends Omit<Wait, 'look'> {
   /**
-   * Waits for the account as well: a server that is just being set up refuses accounts that it gets in a moment. Otherwise
-   * a refusal, as for a wrong password, ends the wait with an `OperationError`.
+   * Also waits for the account, because a server that is being set up rejects accounts that it will have in a moment.
+   * If false, a rejected login ends the wait with an `OperationError`.
    */
   readonly forAccount: boolean;
 }
 
-/** Waits until the database of `url` lets this account in. Throws `UserError` for a URL that can't be read. */
+/**
+ * Waits until the database accepts the login in `url`.
+ * @throws UserError for an invalid URL
+ */
 export async function waitForDatabase(url: string, { forAccount, ...wait }: DatabaseWait): Promise<void> {
   const look = async (signal: AbortSignal): Promise<string | undefined> => {
     const answer = await probeDatabase(url, answerMs, signal);

@@ -1,52 +1,55 @@
-/** What the database was doing while it was looked at, again and again. Pure. */
+/** Summarizes a database's activity from repeated samples of its process list. Pure. */
 import { statementShape } from './statement-shape.ts';
 
-/** One connection as MariaDB's process list has it. */
+/** One row of MariaDB's process list. */
 export interface Connection {
   readonly command: string;
   readonly state: string;
-  /** For how long it has been in that state; ms. */
+  /** How long it has been in that state, in ms. */
   readonly time: number;
   readonly statement: string;
   readonly inTransaction: boolean;
 }
 
-/** Counters of the server since its start. */
+/** The server's cumulative counters since it started. */
 export interface ServerCounters {
-  /** `performance.now()`, ms. */
+  /** The `performance.now()` at which they were read. */
   readonly at: number;
   readonly statements: number;
   readonly commits: number;
-  /** Time that statements have waited for rows which others had locked; ms. */
+  /** The total time that statements have waited for row locks, in ms. */
   readonly lockWaits: number;
-  /** Connections that were refused because there were `max_connections`. */
+  /** The number of connections refused because of `max_connections`. */
   readonly refused: number;
   readonly mostConnections: number;
 }
 
 export interface DatabaseUse {
-  /** Connections of the application, and those that were at work, on average. */
+  /** The average number of the application's connections, and of those that were running a statement. */
   readonly connections: number;
   readonly active: number;
-  /** Connections that did nothing, but were kept by a transaction that goes on. */
+  /** The average number of connections that were idle in a transaction. */
   readonly held: number;
-  /** Of those at work, how many waited for a commit to be on the disk, or for a replica to have it. */
+  /**
+   * How many active connections were waiting for a commit to reach the disk, and how many for a replica's
+   * acknowledgement.
+   */
   readonly committing: number;
   readonly acknowledging: number;
-  /** How many waited for a row that another one had locked. */
+  /** How many connections were waiting for a row lock. */
   readonly locked: number;
-  /** Statements a second, and those of them that are COMMIT; a write outside a transaction has none. */
+  /** Statements per second, and COMMIT statements per second. An autocommitted write does not count as a COMMIT. */
   readonly statements: number;
   readonly commits: number;
   readonly refused: number;
   readonly mostConnections: number;
-  /** What took most of the time of the connections at work, and for how long it was seen to run; ms. */
+  /** The statement that the active connections spent most of their time on, with its estimated duration in ms. */
   readonly busiest?: BusyStatement;
 }
 
 export interface BusyStatement {
   readonly statement: string;
-  /** Connections that were at it, on average. */
+  /** The average number of connections that were running it. */
   readonly active: number;
   readonly time: number;
 }
@@ -55,8 +58,8 @@ const WAITS_FOR_REPLICA = /semi-?sync|ACK/i;
 const WAITS_FOR_DISK = /commit|group commit|updating status/i;
 const ENDS_TRANSACTION = /^commit\b/i;
 /**
- * Seen at moments by chance, this share of the statements has run for at most this share of its time. The median would be off
- * by up to twice the time when statements begin together.
+ * At a random sample, this fraction of the statements has run for at most this fraction of its duration. The median
+ * could be off by a factor of two when statements start together.
  */
 const QUANTILE = 0.75;
 
@@ -71,7 +74,7 @@ export function databaseUse(
   const committing = atWork.filter((one) => !acknowledging.includes(one) && isCommitting(one));
   const running = atWork.filter((one) => !acknowledging.includes(one) && !isCommitting(one));
   const seconds = Math.max(1, after.at - before.at) / 1000;
-  // A server that was started meanwhile counts from 0.
+  // The counters restart from 0 if the server restarted in between.
   const since = (counter: keyof ServerCounters): number => Math.max(0, after[counter] - before[counter]);
   const busiest = busiestOf(running);
   return {

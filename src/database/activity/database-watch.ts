@@ -1,4 +1,4 @@
-/** Looks at a MariaDB server while it is at work, by a connection of its own. */
+/** Samples the activity of a running MariaDB server over a dedicated connection. */
 import {
   createConnection,
   type Connection as SqlConnection,
@@ -11,14 +11,14 @@ import { leaveDatabase } from '../leave-database.ts';
 import { databaseUse, type Connection, type DatabaseUse, type ServerCounters } from './database-use.ts';
 
 /**
- * Between two looks, in turn; ms. InnoDB renews its list of transactions only after 100 ms without a look. Equal pauses would meet
- * statements of that length at the same age each time.
+ * The pauses between samples, in ms, used in rotation. InnoDB refreshes its transaction list only after 100 ms without
+ * a read. A constant pause would always catch statements of that duration at the same age.
  */
 const LOOK_PAUSES = [100, 162, 124, 186, 147];
-/** A server that takes longer to let it in or to answer is not seen for that time; ms. */
+/** A sample is skipped if connecting or querying takes longer than this, in ms. */
 const ANSWER_TIMEOUT = 3_000;
 
-/** Connections of clients; the server has threads of its own besides. */
+/** Selects client connections and leaves out the server's own threads. */
 const LOOK = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms AS time, IFNULL(p.info, '') AS statement,
     t.trx_id IS NOT NULL AS inTransaction
   FROM information_schema.PROCESSLIST p
@@ -26,7 +26,7 @@ const LOOK = `SELECT p.command, IFNULL(p.state, '') AS state, p.time_ms AS time,
   WHERE p.id <> CONNECTION_ID() AND p.command IN ('Sleep', 'Query', 'Execute', 'Prepare', 'Connect', 'Close stmt')
     AND p.user NOT IN ('system user', 'event_scheduler')`;
 
-/** While a connection is in a trigger or a routine it shows their definer, and migrations define them. */
+/** A connection inside a trigger or routine shows the definer as its user, and the definer is the migrator. */
 const OF_ACCOUNTS = " AND (p.user IN (?) OR (p.user = ? AND p.command <> 'Sleep'))";
 
 const COUNTERS = `SELECT variable_name AS name, variable_value AS value FROM information_schema.GLOBAL_STATUS
@@ -34,32 +34,35 @@ const COUNTERS = `SELECT variable_name AS name, variable_value AS value FROM inf
     ('QUESTIONS', 'COM_COMMIT', 'INNODB_ROW_LOCK_TIME', 'CONNECTION_ERRORS_MAX_CONNECTIONS')
   UNION ALL SELECT 'max_connections', @@max_connections`;
 
-/** A decimal number is a text. */
+/** The driver returns a DECIMAL as a string. */
 type SeenConnection = Omit<Connection, 'time' | 'inTransaction'> & {
   readonly time: string;
   readonly inTransaction: number;
 };
 
-/** The server may go away and come back meanwhile, or another one may take its place. */
+/** Samples one server. It tolerates a restart or a failover while it runs. */
 export class DatabaseWatch {
   readonly #server: ConnectionOptions;
   readonly #accounts: readonly string[] | undefined;
-  /** One for all queries, also for those that are sent while it is being made. */
+  /** The connection that all queries share, including those sent while it is still being opened. */
   #sql: Promise<SqlConnection> | undefined;
 
-  /** @param accounts those of the application; without them all are */
+  /** @param accounts the application's accounts; by default all connections count */
   constructor(server: ConnectionOptions, accounts?: readonly string[]) {
     this.#server = server;
     this.#accounts = accounts;
   }
 
-  /** What the database does until `over` is settled; undefined when it could not be asked. Rejects as `over` does. */
+  /**
+   * Samples until `over` settles, and rejects if `over` does.
+   * @returns undefined if the server could not be queried
+   */
   async until(over: Promise<unknown>): Promise<DatabaseUse | undefined> {
     const end = new AbortController();
     const ended = over.finally(() => end.abort());
     const [before, looks] = await Promise.all([this.#counters(), this.#look(end.signal), ended]);
     const after = await this.#counters();
-    // An account without the right PROCESS gets the counters only, which would look like a server at rest.
+    // An account without the PROCESS privilege gets only the counters, which would look like an idle server.
     return before && after && looks.length > 0 ? databaseUse(looks, before, after) : undefined;
   }
 
@@ -97,7 +100,7 @@ export class DatabaseWatch {
     );
   }
 
-  /** Undefined when the server does not answer; the next query tries anew. */
+  /** Returns undefined if the server does not respond. The next query reconnects. */
   async #query<Row>(sql: string, values: unknown[] = []): Promise<Row[] | undefined> {
     const connecting = (this.#sql ??= connected(this.#server));
     try {
@@ -116,7 +119,7 @@ export class DatabaseWatch {
   }
 }
 
-/** What a server does for so many ms from now on; undefined when it could not be asked. */
+/** Samples a server for the next `ms`. Returns undefined if it could not be queried. */
 export async function watchFor(
   ms: number,
   {
@@ -135,7 +138,7 @@ export async function watchFor(
 
 async function connected(server: ConnectionOptions): Promise<SqlConnection> {
   const sql = await createConnection({ ...server, connectTimeout: ANSWER_TIMEOUT });
-  // Whoever sends the next query learns of it.
+  // The next query reports the error.
   sql.on('error', () => undefined);
   return sql;
 }

@@ -1,7 +1,12 @@
-/** A statement without its values, which may be anybody's secrets: so equal ones are counted together, and can be shown. Pure. */
+/**
+ * Strips the literals from a statement, so that similar statements are counted together and no secret is shown. Pure.
+ */
 
 const LONGEST = 160;
-/** Each may hold what begins another one, so all are found in one pass. The process list may have cut the last one short. */
+/**
+ * Each of these may contain the start of another, so all are matched in one pass. The process list may have truncated
+ * the last one.
+ */
 const NAME = /`[^`]*`/;
 const COMMENT = /\/\*.*?(?:\*\/|$)|(?:#|--(?=\s))[^\n]*/;
 const STRING = /'(?:[^'\\]|\\.?|'')*'?|"(?:[^"\\]|\\.?|"")*"?/;

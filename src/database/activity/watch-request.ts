@@ -1,13 +1,13 @@
-/** How somebody elsewhere asks the agent of a server what the server is busy with. Pure. */
+/** Authenticates a remote request for an agent's activity report. Pure. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Account } from '../accounts.ts';
 
-/** The API server of a cluster keeps `authorization` for itself. */
+/** A custom header is needed because the Kubernetes API server consumes `authorization`. */
 export const PROOF_HEADER = 'x-holdfast-proof';
-/** In ms. */
+/** The longest sampling period that can be requested, in ms. */
 export const LONGEST_WATCH = 60_000;
 
-/** Shows that one has the migrator's password, and is of no use for logging in. */
+/** Returns a token that proves knowledge of the migrator's password but cannot be used to log in. */
 export function watchProof(password: string): string {
   return createHmac('sha256', password).update('watch').digest('base64url');
 }

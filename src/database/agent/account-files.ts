@@ -1,6 +1,6 @@
 /**
- * The accounts as a mounted Secret holds them: a file each, whose name is the user and whose content, to
- * the last byte, is the password. Files with other names are not ours and are left alone.
+ * Reads the accounts from a mounted Secret. Each file is named after a user, and its exact content is the password.
+ * Files with other names are ignored.
  */
 import { createHmac } from 'node:crypto';
 import { readdir, readFile, realpath } from 'node:fs/promises';
@@ -18,14 +18,17 @@ import {
 } from '../accounts.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
 
-/** Before the name of a file: what is to take its place, and what did so until now. Both hold as well. */
+/** File name prefixes for the next and the previous value during a rotation. Both values are valid too. */
 export const NEXT = 'next.';
 export const BEFORE = 'before.';
 
 /** Passwords by user. */
 export type AccountFiles = Readonly<Record<string, string>>;
 
-/** The accounts of the database `database`. @throws UserError for one that is missing or has no password */
+/**
+ * Builds the accounts of `database` from the files.
+ * @throws UserError if an account is missing or has an empty password
+ */
 export function parseAccounts(database: string, files: AccountFiles): DatabaseAccounts {
   const users = accountNames(files);
   const empty = users.find((user) => files[user] === '');
@@ -57,7 +60,7 @@ function othersOf(user: string, files: AccountFiles): Pick<Account, 'also'> {
   return also.length === 0 ? {} : { also };
 }
 
-/** The same accounts with the passwords that they have in the files now. */
+/** Returns the same accounts with their current passwords from the files. */
 export function renewed(accounts: DatabaseAccounts, files: AccountFiles): DatabaseAccounts {
   const now = (account: Account): Account => ({
     user: account.user,
@@ -68,7 +71,7 @@ export function renewed(accounts: DatabaseAccounts, files: AccountFiles): Databa
   return { ...accounts, admin: now(admin), migrator: now(migrator), services: services.map(now) };
 }
 
-/** The files that hold these accounts. */
+/** Returns the files that would hold these accounts. */
 export function filesOf({ admin, migrator, services, members }: DatabaseAccounts): AccountFiles {
   const others = members === undefined ? [] : [...members.replicas, members.heartbeat];
   const all = [admin, migrator, ...services, ...others];
@@ -80,7 +83,7 @@ export function filesOf({ admin, migrator, services, members }: DatabaseAccounts
   ) as AccountFiles;
 }
 
-/** Which of the files are accounts, sorted. */
+/** Returns the sorted names of the files that are accounts. */
 export function accountNames(files: AccountFiles): string[] {
   const isAccount = (name: string): boolean =>
     [adminUser, migratorUser, heartbeatUser].includes(name) ||
@@ -90,8 +93,8 @@ export function accountNames(files: AccountFiles): string[] {
 }
 
 /**
- * Tells two sets of accounts apart without telling a password: an HMAC-SHA256 in hex over names and
- * passwords, with the administrator's password as its key. Whoever has the Secret can compute it.
+ * Identifies a set of accounts without revealing a password. It is a hex HMAC-SHA256 of the names and passwords, keyed
+ * with the administrator's password, so anyone who can read the Secret can compute it.
  */
 export function accountsDigest(files: AccountFiles): string {
   const hmac = createHmac('sha256', files[adminUser] ?? '');
@@ -104,8 +107,8 @@ export function accountsDigest(files: AccountFiles): string {
 }
 
 /**
- * Reads the folder. Kubernetes exchanges a Secret's files at once, by the link `..data`: reading behind it
- * gives the old ones or the new ones, or fails when they are exchanged meanwhile.
+ * Reads the account files. Kubernetes swaps a Secret's files atomically through the `..data` link, so reading through
+ * that link returns either all old or all new files, or fails if the swap happens meanwhile.
  */
 export async function readAccountFiles(folder: string): Promise<AccountFiles> {
   const current = await realpath(join(folder, '..data')).catch(() => folder);
@@ -125,8 +128,8 @@ export async function readAccountFiles(folder: string): Promise<AccountFiles> {
 }
 
 /**
- * By which several servers know each other; it lies beside their accounts. After it comes whatever else they trust while it is
- * being changed. Undefined in an installation that has none yet.
+ * Reads the members' shared key and certificate, which is mounted beside the accounts. During a rotation the other
+ * trusted certificates are appended. Returns undefined if the installation has no certificate yet.
  */
 export async function groupCertificate(folder: string): Promise<string | undefined> {
   const [own, ...others] = await Promise.all(
@@ -135,7 +138,7 @@ export async function groupCertificate(folder: string): Promise<string | undefin
   return own && [own, ...others.map((other = '') => certificateIn(other))].join('');
 }
 
-/** Without its key. */
+/** Returns the certificate from a PEM file, without the private key. */
 function certificateIn(pem: string): string {
   return /-----BEGIN CERTIFICATE-----[^]*/.exec(pem)?.[0] ?? '';
 }

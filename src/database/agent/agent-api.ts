@@ -1,4 +1,7 @@
-/** What the agent answers to the kubelet's probes and to the controller. No secret is told. */
+/**
+ * The agent's HTTP API, used by the kubelet's probes, the controller, the proxies and other members. It returns no
+ * secrets.
+ */
 import type { Server } from 'node:http';
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https';
 import { Readable } from 'node:stream';
@@ -18,11 +21,18 @@ const ONLY_MEMBERS = 'only for members of this database';
 export type AgentApi = Hono<{ Bindings: HttpBindings }>;
 
 /**
- * `/live`: the agent is at work, also while MariaDB starts, recovers or is started again. `/ready`: MariaDB
- * answers and has its accounts. `/state`: an AgentState as JSON. `/metrics`: for Prometheus. Of a member: `/primary` and `/replica?behind=SECONDS` answer 200
- * while connections for writes or reads belong here, `/member` is a MemberState, `/logged` the last GTID of each writer,
- * `/copy` its data. Members make these three requests with their certificate. `POST /watch?for=MS`: a DatabaseUse, for `capacity`.
- * @param self the id of a member
+ * Builds the API:
+ * - `/live` succeeds while the agent runs, even if MariaDB is starting, recovering or restarting.
+ * - `/ready` succeeds when MariaDB responds and has its accounts.
+ * - `/state` returns an AgentState as JSON, and `/metrics` returns Prometheus metrics.
+ * - `POST /watch?for=MS` returns a DatabaseUse, for `holdfast capacity`.
+ *
+ * A member also serves:
+ * - `/primary` and `/replica?behind=SECONDS`, which return 200 while it should get write or read connections.
+ * - `/member` (a MemberState), `/logged` (the last GTID of each writer) and `/copy` (a clone of its data). Other
+ *   members request these three with the shared certificate.
+ *
+ * @param self this member's id
  */
 export function agentApi(
   agent: Pick<DatabaseAgent, 'state' | 'member' | 'metrics' | 'mayWatch' | 'watch'>,
@@ -34,14 +44,15 @@ export function agentApi(
     if (self !== undefined) c.header(MEMBER_HEADER, self);
     await next();
   });
-  // A proxy names the server that it checks, whose address this member may have got since.
+  // A health check names the server that it is meant for. This pod may have taken over that server's IP address.
   const meantMember = (c: Context): typeof agent.member => {
     const meant = /\bname=[^/;]*\/([^;]+)/.exec(c.req.header('x-haproxy-server-state') ?? '')?.[1];
     return meant === undefined || meant === self ? agent.member : undefined;
   };
   api.get('/primary', async (c) => {
     const member = meantMember(c);
-    // A proxy that knows already that this is no primary gets its response when that changes, and so has to poll far less often.
+    // Long polling: a proxy that already has this member marked down gets its response when the member is promoted, so
+    // it can poll far less often.
     if (c.req.header('x-haproxy-server-state')?.startsWith('DOWN') === true) await member?.untilPrimary();
     const belongsHere = member?.takesWrites === true;
     member?.proxies.tell(remoteAddress(c), belongsHere);
@@ -52,7 +63,7 @@ export function agentApi(
     const { role, applies, behind = Infinity } = (await meantMember(c)?.state()) ?? {};
     if (role !== 'replica') return c.text('no', 503);
     const most = Number(c.req.query('behind') ?? Number.MAX_VALUE);
-    // After 404 the proxy sends no new connections here, and lets running queries finish.
+    // After a 404 the proxy sends no new connections here, but lets running queries finish.
     return applies === true && behind <= most ? c.text('replica') : c.text('behind', 404);
   });
   api.get('/member', async (c) => {
@@ -107,7 +118,7 @@ function hasCertificate({ env }: { readonly env?: Partial<HttpBindings> }): bool
   return env?.incoming?.socket instanceof TLSSocket;
 }
 
-/** What MariaDB and its tools say about a failure can hold the values of rows. */
+/** Removes MariaDB's own error text, which can contain row values. */
 function withoutServerText(problem: string): string {
   return problem.replace(
     /\b(error \d+|mariadb\S* failed)\b.+/is,
@@ -121,13 +132,16 @@ function remoteAddress({ env }: { readonly env?: Partial<HttpBindings> }): strin
 
 export interface ApiPlace {
   readonly port: number;
-  /** Without it on every address, IPv4 or IPv6. */
+  /** The address to listen on. The default is every IPv4 and IPv6 address. */
   readonly host?: string | undefined;
-  /** That of the members, who ask encrypted by it; it may change. */
+  /** Returns the members' shared certificate, which can be rotated at any time. */
   readonly certificate: () => Promise<string | undefined>;
 }
 
-/** Probes ask plainly, other members encrypted, at the same port. @throws OperationError when it is taken */
+/**
+ * Serves plain HTTP for probes and TLS for other members on the same port.
+ * @throws OperationError if the port is in use
+ */
 export async function serveAgentApi(
   { fetch }: AgentApi,
   { port, host, certificate }: ApiPlace,

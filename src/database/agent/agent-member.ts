@@ -1,4 +1,7 @@
-/** Puts together a member of a database with several servers from what its agent was told. */
+/**
+ * Assembles a replication or Galera member from the agent's settings, and switches between the two on a topology
+ * change.
+ */
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../base/errors.ts';
@@ -36,9 +39,9 @@ import { noteServer } from './noted-server.ts';
 import { areAgreed, passOn } from './topology-change.ts';
 
 const SESSION_TIMEOUT = 10_000;
-/** Between two looks whether the topology is to change; ms. */
+/** The interval between checks for a topology change, in ms. */
 const CHANGE_POLL = 200;
-/** Between two checks whether a member that the lease names has begun to take writes; ms. */
+/** The interval between checks whether the lease holder has started to accept writes, in ms. */
 const OPEN_POLL = 10;
 const clock = (): number => performance.now();
 
@@ -63,7 +66,7 @@ export class AgentMember {
   readonly #unshared: UnsharedFiles;
   readonly #disk: DiskWatch;
   readonly #tables: TableWatch;
-  /** How it copies the others now. */
+  /** The topology that this member currently runs. */
   #topology: SeveralServers;
   #member: Tending;
   #galera: GaleraServer | undefined;
@@ -184,7 +187,7 @@ export class AgentMember {
     };
   }
 
-  /** Of the next start of the server. */
+  /** The options for the server's next start. */
   get options(): { readonly replication?: ReplicationOptions; readonly galera?: GaleraOptions } {
     if (this.#start === undefined) return {};
     if (this.#galera !== undefined) return { galera: this.#galeraOptions(this.#galera) };
@@ -218,7 +221,7 @@ export class AgentMember {
     return this.#member.mayDonate;
   }
 
-  /** Resolves when it takes writes, or after half of the time that a proxy's health check may take. */
+  /** Resolves when this member accepts writes, or after half of the proxy's health check timeout. */
   async untilPrimary(): Promise<void> {
     const { self, failoverTimeout } = this.#parts.membership;
     const end = clock() + checkTimeout(failoverTimeout) / 2;
@@ -228,7 +231,7 @@ export class AgentMember {
     }
   }
 
-  /** Until it is to end: then it hands over, if it is the primary and there is a standby. */
+  /** Runs until the agent stops. A primary then switches over first, if there is a standby. */
   async run(): Promise<void> {
     const { membership, signal } = this.#parts;
     void this.#disk.run(signal);
@@ -249,7 +252,10 @@ export class AgentMember {
     await this.#member.prepareStop?.().catch((error: unknown) => this.#parts.log(messageOf(error)));
   }
 
-  /** Resolves when the servers are to copy each other in another way, or it is to end. @returns whether it is to say so itself */
+  /**
+   * Resolves when the topology has to change or the agent stops.
+   * @returns whether this member has to write the change to the lease
+   */
   async #untilChange(): Promise<boolean> {
     const { signal } = this.#parts;
     while (!signal.aborted) {
@@ -286,13 +292,13 @@ export class AgentMember {
       await running;
       await passOn(topology, { server, keeper, admin }).catch((error: unknown) => {
         log(`can't change to ${topology} yet: ${messageOf(error)}`);
-        // A server that hangs does not end in order either.
+        // A server that hangs would not shut down cleanly either.
         server.kill();
       });
     }
     await this.#endServer();
     await running;
-    // What it was about to start meanwhile.
+    // The old member may have started a server in the meantime.
     await this.#endServer();
     this.#topology = keeper.topology ?? topology;
     log(`takes part by ${this.#topology} from now on`);
@@ -308,7 +314,7 @@ export class AgentMember {
   async state(): Promise<MemberState> {
     const { topology: wanted, members } = this.#parts.membership;
     const state = await this.#member.state();
-    // A member without a server waits for the others, so that it can't ask them is its problem.
+    // A member without a server is waiting for its peers, so an unreachable peer is its problem and not just a warning.
     const peers = this.#members.warnings;
     const cause = state.role === 'down' ? peers[0] : undefined;
     const warnings = [
@@ -326,13 +332,19 @@ export class AgentMember {
     };
   }
 
-  /** The last GTID of each writer that its server knows of: in its log, and in the copy that it began with. */
+  /**
+   * Returns the last GTID of each writer that the server knows, from its binary log and from the clone that it started
+   * with.
+   */
   async logged(): Promise<string> {
     const session = await this.#server.connect(this.#accounts.admin, SESSION_TIMEOUT);
     return session.text("CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)").finally(() => session.close());
   }
 
-  /** With what is asked of the other members when they log in; by then the server trusts whatever they may have. */
+  /**
+   * Adds the certificate requirement to the replication accounts, after making the server trust every certificate that
+   * a peer may have.
+   */
   async withCertificates(accounts: DatabaseAccounts): Promise<DatabaseAccounts> {
     if (this.#start?.isEncrypted === true) await this.#server.followCertificate();
     return this.logins.withCertificates(accounts);
@@ -359,7 +371,7 @@ export class AgentMember {
     }
   }
 
-  /** As the server has them now. */
+  /** The accounts that the server currently has. */
   get #accounts(): DatabaseAccounts {
     return this.#parts.supervisor.accounts ?? this.#parts.accounts;
   }

@@ -1,4 +1,4 @@
-/** What the agent is told by its environment. */
+/** Reads the agent's settings from its environment variables. */
 import { z } from 'zod';
 import { defined } from '../../base/defined.ts';
 import { UserError } from '../../base/errors.ts';
@@ -8,36 +8,39 @@ import type { SeveralServers } from '../../app/several-servers.ts';
 export interface AgentSettings {
   /** The application's database. */
   readonly database: string;
-  /** The buffer pool, in bytes. */
+  /** The size of the buffer pool, in bytes. */
   readonly memory: number;
-  /** A file for each account: its name is the user, its content the password. */
+  /** The folder with one file per account, named after the user and containing the password. */
   readonly accountsFolder: string;
-  /** On the volume: data, lock, temporary files. */
+  /** The folder on the volume that holds the data, the lock and temporary files. */
   readonly dataFolder: string;
-  /** Writable, for what is made anew at each start: socket, options, accounts. */
+  /** A writable folder for the files that are recreated at each start: socket, options and accounts. */
   readonly scratchFolder: string;
-  /** Where MariaDB listens, and where the agent answers probes. */
+  /** The ports of MariaDB and of the agent's API. */
   readonly port: number;
   readonly probePort: number;
-  /** How long MariaDB may take to end after a SIGTERM before it is killed, in ms. */
+  /** How long MariaDB may take to shut down after SIGTERM before it is killed, in ms. */
   readonly graceMs: number;
-  /** The file with the record of the database (data-stamp.ts), which the platform keeps outside the volume. It may be missing. */
+  /**
+   * The file with the database's record (see data-stamp.ts), which the platform keeps outside the volume. The file may
+   * not exist.
+   */
   readonly recordFile?: string;
-  /** Where both listen; without it on every address. */
+  /** The address that MariaDB and the agent listen on. The default is every address. */
   readonly host?: string;
-  /** Of a database with several servers. */
+  /** Set only for a database with several servers. */
   readonly membership?: Membership;
 }
 
 const memberSchema = z.object({
   id: z.string().regex(/^[a-z0-9-]+$/),
   host: z.string(),
-  /** Of the server, and of its agent. */
+  /** The ports of the member's server and of its agent. */
   port: z.int(),
   agentPort: z.int(),
-  /** On a machine: where the server's identity is, by which others see that it has ended. */
+  /** On a machine, the file with the server's process identity, from which other members see that it has exited. */
   identity: z.string().optional(),
-  /** Of a Galera cluster: where servers speak with each other, and get the writes that they lack. */
+  /** On Galera, the ports for group communication and for IST. */
   group: z.object({ groupPort: z.int(), transferPort: z.int() }).optional(),
 });
 
@@ -45,29 +48,32 @@ export type MemberSettings = z.infer<typeof memberSchema>;
 
 export interface Membership {
   readonly self: string;
-  /** How the servers are to copy each other. */
+  /** The desired topology. */
   readonly topology: SeveralServers;
-  /** All of them, in an order that stays; the first is the first primary. */
+  /** All members, in a stable order. The first one is the initial primary. */
   readonly members: readonly MemberSettings[];
   readonly lease: LeasePlace;
-  /** Writes that no replica can acknowledge are made all the same. */
+  /** Whether the primary keeps accepting writes when no replica can acknowledge them. */
   readonly writesAlone: boolean;
-  /** How long the primary may be unresponsive before a failover, unless the timeouts have grown; ms. */
+  /** How long the primary may be unresponsive before a failover, in ms. Overload can raise it (see timeouts.ts). */
   readonly failoverTimeout: number;
-  /** The node of a cluster that it runs on. */
+  /** The Kubernetes node that this member runs on. */
   readonly node?: string;
-  /** Of the proxy that this member has beside it, if it has one. */
+  /** The ports of this member's own proxy, if it has one. */
   readonly proxy?: { readonly writePort: number; readonly readPort: number };
 }
 
-/** A folder for members that share one; on a cluster a ConfigMap, and this pod's address, which is told there. */
+/**
+ * Where the lease is stored: in a shared folder, or on Kubernetes in a ConfigMap, where the pod also publishes its
+ * address.
+ */
 export type LeasePlace =
   | { readonly folder: string }
   | { readonly configMap: string; readonly address: string };
 
 const largestPort = 65_535;
 
-/** @throws UserError that names the variable */
+/** @throws UserError that names the invalid variable */
 export function agentSettings(env: Environment): AgentSettings {
   return {
     database: textIn(env, 'HOLDFAST_DATABASE_NAME'),

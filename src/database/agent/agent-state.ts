@@ -1,22 +1,25 @@
-/** What the agent tells about the database under `/state`. */
+/** The response of the agent's `/state` endpoint. */
 import { z } from 'zod';
 import { stampSchema } from '../data-stamp.ts';
 
 export const agentStateSchema = z.object({
   state: z.enum(['starting', 'ready', 'unready', 'failing', 'stopping']),
-  /** How often MariaDB has been started by this agent. */
+  /** How many times this agent has started MariaDB. */
   starts: z.int(),
-  /** Which accounts the running server has; none until it has answered. */
+  /** The accounts of the running server. It is absent until the server has responded. */
   accounts: z.object({ names: z.array(z.string()), digest: z.string() }).optional(),
-  /** The volume, in bytes. */
+  /** The volume's sizes, in bytes. */
   volume: z.object({ size: z.number(), free: z.number(), used: z.number().default(0) }).optional(),
   version: z.string().optional(),
-  /** Of a single server: what the record should say, and why the server must not work on its data. */
+  /** For a single server: the stamp to store as the record, and the reason why the server must not use its data. */
   stamp: stampSchema.optional(),
   mismatch: z.string().optional(),
-  /** What is wrong, in a sentence that says what to do. */
+  /** What is wrong and how to fix it. */
   problem: z.string().optional(),
 });
 
-/** `failing`: MariaDB has ended by itself and is started again after a pause. `unready`: it answered before. */
+/**
+ * `failing` means that MariaDB exited unexpectedly and restarts after a backoff. `unready` means that it has stopped
+ * responding.
+ */
 export type AgentState = z.infer<typeof agentStateSchema>;

@@ -1,4 +1,4 @@
-/** MariaDB as a child of the agent. The kernel kills it when the agent ends, however that ends. */
+/** Runs MariaDB as a child of the agent. The kernel kills it when the agent exits for any reason. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { OperationError } from '../../base/errors.ts';
@@ -9,25 +9,25 @@ import { failuresAfter } from '../../base/backoff.ts';
 
 export interface ChildParts {
   readonly searchPath: string;
-  /** An open file that it keeps open for as long as it lives: the lock on its data. */
+  /** The file descriptor of the data lock, which the server keeps open for as long as it runs. */
   readonly lock: number;
-  /** Gets what it writes, as it comes. */
+  /** Receives the server's stdout and stderr. */
   readonly output: (text: string) => void;
   readonly clock: () => number;
 }
 
-/** How much of its output is kept for a diagnosis, in characters. */
+/** How many characters of output are kept for diagnosis. */
 const keptOutput = 16_000;
 
 export class ChildServer implements ServerProcess {
   readonly #parts: ChildParts;
   #child: ChildProcess | undefined;
   #life: ServerLife | undefined;
-  /** What a server has logged about a corrupt page. It stays until the data has been replaced. */
+  /** The server's log message about a corrupt page. It is kept until the data has been replaced. */
   corruption: string | undefined;
-  /** How often it was started. */
+  /** How many times the server was started. */
   starts = 0;
-  /** Resolves when the one that was started last has ended. */
+  /** Resolves when the most recently started server has exited. */
   exited: Promise<void> = Promise.resolve();
 
   constructor(parts: ChildParts) {
@@ -42,15 +42,15 @@ export class ChildServer implements ServerProcess {
     return this.#life;
   }
 
-  /** A SIGTERM that ended it by itself came before it had begun to work. */
+  /** MariaDB dies of SIGTERM only if the signal arrives before it has begun to work, so that counts as clean too. */
   get hasEndedInOrder(): boolean {
     return this.#child?.exitCode === 0 || this.#child?.signalCode === 'SIGTERM';
   }
 
-  /** @throws OperationError when it can't be started at all */
+  /** @throws OperationError if the process cannot be spawned */
   async start({ program, args }: ServerCommand): Promise<void> {
     const { searchPath, lock, output, clock } = this.#parts;
-    // setpriv asks the kernel for the kill, then becomes mariadbd: the pid is the server's.
+    // setpriv sets the parent-death signal and then execs mariadbd, so the pid is the server's.
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', program, ...args], {
       env: { PATH: searchPath },
       stdio: ['ignore', 'pipe', 'pipe', lock],

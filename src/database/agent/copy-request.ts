@@ -1,4 +1,4 @@
-/** The data of another member, as its agent sends it. */
+/** Requests a clone from the donor's agent. */
 import { once } from 'node:events';
 import { request as requestPlainly, type IncomingMessage } from 'node:http';
 import { request as requestSecurely } from 'node:https';
@@ -11,13 +11,13 @@ export interface CopyRequest {
   readonly id: string;
   readonly host: string;
   readonly agentPort: number;
-  /** By which it knows that this is a member. */
+  /** The password that proves that the requester is a member. */
   readonly secret: string;
-  /** That of the members; without it nothing is encrypted. */
+  /** The members' shared certificate. Without it the transfer is not encrypted. */
   readonly certificate: string | undefined;
 }
 
-/** @throws OperationError when it gives none, or has another certificate */
+/** @throws OperationError if the donor refuses or has a different certificate */
 export async function requestCopy(
   { id, host, agentPort: port, secret, certificate }: CopyRequest,
   signal: AbortSignal,

@@ -1,10 +1,13 @@
-/** The volume that the server works on, which may belong to somebody else, or be in use. */
+/** Prepares and locks the server's volume, which may have the wrong owner or be in use. */
 import { access, constants, mkdir, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode, OperationError, UserError } from '../../base/errors.ts';
 import { lockFile, type LockRequest } from '../../base/file-lock.ts';
 
-/** Makes a folder that is missing. @throws UserError when this user can't write there */
+/**
+ * Creates the folder if it is missing.
+ * @throws UserError if this user cannot write to it
+ */
 export async function makeFolder(folder: string): Promise<void> {
   await asOwner(folder, async () => {
     await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -13,9 +16,9 @@ export async function makeFolder(folder: string): Promise<void> {
 }
 
 /**
- * One agent for a folder. The lock is handed on to the MariaDB that the agent starts: it is free only when both have ended,
- * however they ended. On a network file system that knows flock it also holds between nodes.
- * @throws OperationError when another has it until the end of the wait
+ * Ensures that only one agent uses a folder. MariaDB inherits the lock, so it is released only when both processes have
+ * exited, for whatever reason. On a network file system that supports flock, it also holds across nodes.
+ * @throws OperationError if another process still holds the lock when the wait is over
  */
 export async function lockFolder(folder: string, request: Omit<LockRequest, 'path'>): Promise<FileHandle> {
   const file = await lockFile({ ...request, path: join(folder, 'lock') });
@@ -23,7 +26,7 @@ export async function lockFolder(folder: string, request: Omit<LockRequest, 'pat
   throw new OperationError(`another agent or MariaDB is at work on the data in ${folder}: end it first`);
 }
 
-/** Does work in a folder. @throws UserError that says whose it must be when that is what is wrong */
+/** Runs `work`, and turns a permission error into a UserError that says who must own the folder. */
 export async function asOwner<T>(folder: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -1,7 +1,7 @@
 /**
- * Keeps one MariaDB running on the data of its volume, with the accounts that a folder holds. At any moment
- * at most one MariaDB works on the data: the agent holds a lock, which the server inherits, and the server
- * dies with the agent. A server that ends by itself is started again, after a pause that grows, and recovers.
+ * Keeps one MariaDB server running on a volume, with the accounts from a mounted folder. At most one server uses the
+ * data at any time: the agent holds a lock that the server inherits, and the server dies with the agent. A server that
+ * exits unexpectedly is restarted with a growing backoff, and then runs crash recovery.
  */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -35,35 +35,35 @@ import { asOwner, lockFolder, makeFolder } from './data-place.ts';
 import { runMemberProxy } from './member-proxy.ts';
 import { mountedRecord } from './mounted-record.ts';
 
-/** How long another agent's server may take to end, in s. */
+/** How long to wait for another agent's server to release the lock, in seconds. */
 const lockWaitSeconds = 60;
-/** How long a server may take for each question about itself; Prometheus waits for 10 s in all; ms. */
+/** The timeout of each metrics query, in ms. Prometheus waits 10 s for the whole scrape. */
 const METRICS_TIMEOUT = 2_000;
 const NO_RECORD =
   'its data directory is empty, and it waits for the controller to say whether the database is new';
 
 export interface AgentParts {
   readonly settings: AgentSettings;
-  /** Of a member. */
+  /** Set only for a member of a database with several servers. */
   readonly meeting?: Meeting | undefined;
-  /** Where programs are looked for, as in PATH. */
+  /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
-  /** What the agent itself has to say, a line each. */
+  /** Receives the agent's own log messages. */
   readonly log: (line: string) => void;
-  /** What MariaDB writes, as it comes. */
+  /** Receives MariaDB's output. */
   readonly output: (text: string) => void;
-  /** Ends the agent in an orderly way, and after it at once. */
+  /** `end` starts a graceful shutdown, and `hurry` then forces it. */
   readonly end: AbortSignal;
   readonly hurry: AbortSignal;
 }
 
 export class DatabaseAgent {
   readonly #parts: AgentParts;
-  /** None until the agent has the data. */
+  /** Undefined until the agent has locked the data. */
   #child: ChildServer | undefined;
   #server: ServerSupervisor | undefined;
   #member: AgentMember | undefined;
-  /** Of a single server. */
+  /** Only a single server has a guard. */
   #guard: DataGuard | undefined;
   #lacksRecord = false;
   #said = '';
@@ -91,19 +91,19 @@ export class DatabaseAgent {
     return { state: 'failed', startsIn: GUARD_INTERVAL_MS, problem: mismatchProblem(hostname(), mismatch) };
   }
 
-  /** How its server is, for Prometheus. */
+  /** Returns the server's metrics in the Prometheus text format. */
   async metrics(): Promise<string> {
     const admin = this.#server?.accounts?.admin;
     return metricsText(admin && (await showAll(this.#socketPath, admin, METRICS_TIMEOUT)));
   }
 
-  /** Whoever has the migrator's password may know the statements that run. */
+  /** Anyone who has the migrator's password may see the running statements. */
   mayWatch(proof: string): boolean {
     const migrator = this.#server?.accounts?.migrator;
     return migrator !== undefined && provesWatch(proof, migrator);
   }
 
-  /** What the connections of the services do for so many ms; undefined when the server does not answer. */
+  /** Samples the services' connections for `ms`. Returns undefined if the server does not respond. */
   async watch(ms: number): Promise<DatabaseUse | undefined> {
     const accounts = this.#server?.accounts;
     if (accounts === undefined) return undefined;
@@ -124,8 +124,9 @@ export class DatabaseAgent {
   }
 
   /**
-   * Runs until it is to end. @returns whether the server ended in an orderly way
-   * @throws UserError for settings, accounts or data that a human must mend; OperationError for the rest
+   * Runs until the agent is stopped.
+   * @returns whether the server shut down cleanly
+   * @throws UserError for settings, accounts or data that the user must fix, and OperationError otherwise
    */
   async run(): Promise<boolean> {
     const { settings, meeting, searchPath, output, end: signal, hurry } = this.#parts;
@@ -172,7 +173,10 @@ export class DatabaseAgent {
     }
   }
 
-  /** On a cluster even a new database has a record, so a missing one was lost, and an empty volume may have been lost with it. */
+  /**
+   * On Kubernetes even a new database has a record. A missing record was therefore lost, and an empty volume may have
+   * lost its data too.
+   */
   async #awaitRecord(): Promise<void> {
     const { settings, end: signal } = this.#parts;
     const { recordFile, dataFolder, membership } = settings;
@@ -185,7 +189,7 @@ export class DatabaseAgent {
     this.#lacksRecord = false;
   }
 
-  /** It serves until the server has ended: whoever takes over is reached through it, too. */
+  /** The proxy runs until the server has stopped, because clients also reach the next primary through it. */
   async #runProxy(signal: AbortSignal): Promise<void> {
     const { settings, meeting, searchPath, log } = this.#parts;
     const { membership, scratchFolder: folder } = settings;
@@ -196,7 +200,7 @@ export class DatabaseAgent {
     await runMemberProxy({ ...proxy, host, members, folder, searchPath, addressOf, log }, signal);
   }
 
-  /** A member of a database with several servers, of which one takes writes. */
+  /** The member, if the database has several servers. */
   get member(): AgentMember | undefined {
     return this.#member;
   }
@@ -225,7 +229,7 @@ export class DatabaseAgent {
   async #keepPolling(guard: DataGuard): Promise<void> {
     const { end: signal } = this.#parts;
     while (!signal.aborted) {
-      // What fails here is tried again, and is reported by the next start of the server.
+      // A failed poll is retried, and the server's next start reports the error.
       await guard.poll().catch(() => undefined);
       if (guard.mismatch !== undefined) this.#tell();
       await sleep(GUARD_INTERVAL_MS, signal, { ref: false });
@@ -261,13 +265,13 @@ export class DatabaseAgent {
     return { port, memory, accounts, ...this.#member?.options };
   }
 
-  /** Of the running server. */
+  /** Describes the accounts of the running server. */
   #accounts(): AgentState['accounts'] {
     const files = this.#server?.accounts && filesOf(this.#server.accounts);
     return files && { names: accountNames(files), digest: accountsDigest(files) };
   }
 
-  /** Says how the server is, when that has changed. */
+  /** Logs the server's state if it has changed. */
   #tell(): void {
     const names = this.#accounts()?.names.join(', ');
     const fine = names === undefined ? this.#said : `MariaDB answers, with the accounts ${names}`;
@@ -277,7 +281,7 @@ export class DatabaseAgent {
   }
 }
 
-/** On the machine itself only, or everywhere. */
+/** Returns the server's bind address. Without one it listens on loopback only. */
 function listening({ host }: AgentSettings): { bindAddress?: string } {
   return host === '127.0.0.1' ? {} : { bindAddress: host ?? '*' };
 }

@@ -1,31 +1,34 @@
-/** HTTP and HTTPS at one port: whoever speaks TLS begins with a byte that no HTTP request begins with. */
+/** Serves HTTP and HTTPS on one port. A TLS connection starts with a byte that no HTTP request starts with. */
 import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
 import { createServer, type Socket } from 'node:net';
 import { OperationError } from '../../base/errors.ts';
 
-/** The type of a record that begins a TLS connection (RFC 8446, 5.1). */
+/** The record type that starts a TLS connection (RFC 8446, 5.1). */
 const HANDSHAKE = 22;
 
 export interface EitherServers {
   readonly plain: HttpServer;
-  /** Without it only HTTP is spoken. Asked for each connection. */
+  /** Called for each TLS connection. Without it only HTTP is served. */
   readonly secure: (() => Promise<HttpsServer>) | undefined;
 }
 
 export interface Listening {
-  /** With all connections. */
+  /** Closes the listener and all connections. */
   close(): void;
 }
 
-/** Without a host it listens on every address, IPv4 or IPv6. @throws OperationError when the port is taken */
+/**
+ * Listens on `host`, or by default on every IPv4 and IPv6 address.
+ * @throws OperationError if the port is in use
+ */
 export async function listenForEither(
   { plain, secure }: EitherServers,
   port: number,
   host?: string,
 ): Promise<Listening> {
-  // Servers that do not listen themselves know nothing of their connections.
+  // The inner servers do not listen themselves, so they do not track their connections.
   const sockets = new Set<Socket>();
   const front = createServer((socket) => {
     sockets.add(socket);
@@ -48,7 +51,7 @@ export async function listenForEither(
 function passOn(socket: Socket, { plain, secure }: EitherServers): void {
   const begun = socket.read() as Buffer | null;
   if (begun === null) {
-    // It has ended without a word.
+    // The client closed the connection without sending anything.
     socket.destroy();
     return;
   }

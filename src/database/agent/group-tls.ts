@@ -1,9 +1,9 @@
-/** The certificate that all members share, as either side of a TLS connection between their agents takes it. */
+/** The TLS options for both ends of a connection between agents. */
 import type { TlsOptions } from 'node:tls';
 
 /**
- * Each side accepts this very certificate and no other one. Whoever has it is a member, so no names are compared: addresses of
- * members change.
+ * Each side accepts only the members' shared certificate. Having it proves membership, so host names are not checked:
+ * members' addresses change.
  */
 export function groupTls(certificate: string): Pick<TlsOptions, 'key' | 'cert' | 'ca' | 'minVersion'> & {
   readonly checkServerIdentity: () => undefined;

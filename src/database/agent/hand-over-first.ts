@@ -1,12 +1,12 @@
-/** A primary that is to end lets its standby take over before, so that writes hardly pause. */
+/** Switches over to the standby before a primary stops, so that writes barely pause. */
 import { sleep } from '../../base/sleep.ts';
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 
-/** How long that may take; ms. */
+/** How long the switchover may take, in ms. */
 const LEAVE_TIMEOUT = 10_000;
 const POLL = 10;
 
-/** Resolves when another member takes writes, or none can. */
+/** Resolves when another member accepts writes, or when none can. */
 export async function handOverFirst(keeper: LeaseKeeper, self: string): Promise<void> {
   const limit = AbortSignal.timeout(LEAVE_TIMEOUT);
   const { lease } = keeper;

@@ -1,4 +1,4 @@
-/** The members of a database as each of them knows the others: where they are, what they say, and what is written down of them. */
+/** A member's view of its peers: their addresses, the state that they report, and what is recorded about them. */
 import { connect } from 'node:net';
 import { OperationError } from '../../base/errors.ts';
 import type { Meeting } from '../replication/lease-store.ts';
@@ -7,22 +7,22 @@ import type { MemberSettings } from './agent-settings.ts';
 import { MemberClient, WrongPeer, type MemberResponse } from './member-client.ts';
 import { hasEnded, hasStartedPlainly } from './noted-server.ts';
 
-/** How long another agent may take for an answer; ms. */
+/** How long another agent may take to respond, in ms. */
 const ANSWER_TIMEOUT = 300;
-/** The same where no write waits for it; ms. */
+/** The timeout for requests that no write is waiting on, in ms. */
 const LOGGED_TIMEOUT = 10_000;
 
 export interface KnownMembersParts {
   readonly meeting: Omit<Meeting, 'store'>;
   /** Scales a timeout to the load of the host. */
   readonly stretch: (ms: number) => number;
-  /** The one that the members share; it may change. */
+  /** Returns the members' shared certificate, which can be rotated at any time. */
   readonly certificate: () => Promise<string | undefined>;
   readonly log: (line: string) => void;
 }
 
 export class KnownMembers {
-  /** In an order that stays; the first is the first primary. */
+  /** All members, in a stable order. The first one is the initial primary. */
   readonly all: readonly MemberSettings[];
   readonly #parts: KnownMembersParts;
   readonly #client = new MemberClient();
@@ -39,12 +39,12 @@ export class KnownMembers {
     return found;
   }
 
-  /** Members at whose address something else has responded last, a sentence each. */
+  /** One warning for each member at whose address something else responded last time. */
   get warnings(): readonly string[] {
     return [...this.#wrongPeers.values()];
   }
 
-  /** Undefined when its agent does not respond in time, or can't prove who it is. */
+  /** Returns a member's state, or undefined if its agent does not respond in time or fails authentication. */
   async ask({ id }: MemberAddress): Promise<MemberState | undefined> {
     try {
       const { body } = await this.#get(id, '/member', this.#parts.stretch(ANSWER_TIMEOUT));
@@ -54,12 +54,18 @@ export class KnownMembers {
     }
   }
 
-  /** Which transactions its server has: the last GTID of each writer. @throws when it does not tell */
+  /**
+   * Returns the last GTID of each writer that a member's server has.
+   * @throws if the member does not respond
+   */
   async logged(id: string): Promise<string> {
     return (await this.#get(id, '/logged', LOGGED_TIMEOUT)).body;
   }
 
-  /** Whether some member makes its requests by plain HTTP just now. Only a member can show that, so a stranger can't bring it about. */
+  /**
+   * Returns whether any member currently makes its requests over plain HTTP. Only a real member can make this true, so
+   * an outsider cannot force a downgrade.
+   */
   async hasPlainMember(): Promise<boolean> {
     if ((await this.#parts.certificate()) === undefined) return true;
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -86,8 +92,9 @@ export class KnownMembers {
   }
 
   /**
-   * On one machine the end of a process can be seen; a start that is not written down yet counts once it has the lease.
-   * Elsewhere a port at which nobody listens any more shows that the agent has ended, and with it its server.
+   * Returns whether a member's server has certainly exited. On a machine its process is checked, and a new process that
+   * is not recorded yet counts only once it holds the lease. On Kubernetes a refused connection shows that the agent
+   * has exited, and the server dies with it.
    */
   async hasEnded({ id }: MemberAddress): Promise<boolean> {
     const { identity, host, agentPort } = this.of(id);
@@ -95,8 +102,8 @@ export class KnownMembers {
   }
 
   /**
-   * It has started without the certificate, as one of an earlier version does. That is told where the members meet, and never by
-   * the network itself: whoever is in between could say so.
+   * Returns whether a member started without the certificate, as older releases do. This comes from the lease store or
+   * the identity file and never from the network, where an attacker in the middle could claim it.
    */
   async lacksCertificate(id: string): Promise<boolean> {
     const { identity } = this.of(id);
@@ -106,7 +113,7 @@ export class KnownMembers {
   }
 }
 
-/** Its address may change with each start. */
+/** Resolves the member's host on every access, because its address may change at each restart. */
 function located(member: MemberSettings, { addressOf }: KnownMembersParts['meeting']): MemberSettings {
   if (addressOf === undefined) return member;
   return {
@@ -117,7 +124,7 @@ function located(member: MemberSettings, { addressOf }: KnownMembersParts['meeti
   };
 }
 
-/** Whether nobody listens there. */
+/** Returns whether a connection to the port is refused. */
 async function isRefused(host: string, port: number): Promise<boolean> {
   const socket = connect({ host, port, timeout: ANSWER_TIMEOUT });
   try {

@@ -1,20 +1,21 @@
 /**
- * Which proxies were last told that connections for writes belong to this member. Whoever hands over, or comes back after a crash,
- * waits until each of them knows better: until then it leads new clients here, who would read old data.
+ * Tracks the proxies that were last told to route writes to this member. A member that switches over or restarts after
+ * a crash waits until every proxy has marked it down. Until then a proxy could send it new clients, which would read
+ * stale data.
  */
 import { sleep } from '../../base/sleep.ts';
 import { FALL } from '../replication/proxy-config.ts';
 
-/** Each proxy polls five times a second, so one that has not for this long has stopped; ms. */
+/** Each proxy polls five times a second, so one that has not polled for this many ms has stopped. */
 const GONE = 1_500;
 const POLL = 5;
 
 export class LedProxies {
   readonly #clock: () => number;
-  /** By address, with when they last polled and how often they have been refused since they were led here. */
+  /** For each proxy address: when it last polled, and how many checks have failed since it last routed here. */
   readonly #led = new Map<string, { readonly at: number; readonly refusals: number }>();
 
-  /** @param clock ms since this agent's process has started */
+  /** @param clock returns the ms since the agent's process started */
   constructor(clock: () => number) {
     this.#clock = clock;
   }
@@ -25,13 +26,13 @@ export class LedProxies {
     else this.#led.delete(proxy);
   }
 
-  /** Also those that have asked nothing since they were told, but for any that have ended. */
+  /** The number of running proxies that still route writes here, including those that have not polled again yet. */
   get count(): number {
     const now = this.#clock();
     return [...this.#led.values()].filter(({ at }) => now - at < GONE).length;
   }
 
-  /** Resolves when nobody is led here any more, also not by what the agent before this one has said. */
+  /** Resolves when no proxy routes writes here, not even because of a response from this agent's previous run. */
   async withdrawn(): Promise<void> {
     while (this.count > 0 || this.#clock() < GONE) await sleep(POLL);
   }

@@ -1,4 +1,7 @@
-/** Requests to the agent of a member, whose responses prove that they come from that member of this database. */
+/**
+ * An HTTP client for other members' agents. It verifies that each response comes from the expected member of this
+ * database.
+ */
 import { once } from 'node:events';
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
@@ -9,15 +12,21 @@ import { OperationError } from '../../base/errors.ts';
 import type { MemberSettings } from './agent-settings.ts';
 import { groupTls } from './group-tls.ts';
 
-/** In each response: the id of the member. All members have the same certificate, and a pod may get the address that another one had. */
+/**
+ * The response header with the member's id. It is needed because all members share one certificate, and a pod may get
+ * another pod's old address.
+ */
 export const MEMBER_HEADER = 'x-holdfast-member';
 
-/** A request that is given up goes on for this long, so that a slow TLS handshake still leaves a connection for the next one; ms. */
+/**
+ * A request that has timed out continues for this many ms, so that a slow TLS handshake still leaves a connection for
+ * the next request.
+ */
 const LINGER = 1_000;
 
 export interface MemberRequest {
   readonly path: string;
-  /** In ms. */
+  /** The timeout, in ms. */
   readonly timeout: number;
   /** Without it the request is plain HTTP. There is never a fallback from one to the other. */
   readonly certificate: string | undefined;
@@ -25,7 +34,7 @@ export interface MemberRequest {
 
 export interface MemberResponse {
   readonly body: string;
-  /** It runs an earlier version, which does not name itself and makes its own requests by plain HTTP. */
+  /** The member runs an older release, which sends no member header and makes its own requests over plain HTTP. */
   readonly isLegacy: boolean;
 }
 
@@ -36,7 +45,10 @@ export class MemberClient {
   readonly #plain = new Agent({ keepAlive: true });
   #secure: { readonly certificate: string; readonly agent: SecureAgent } | undefined;
 
-  /** Not by fetch(), which goes on connecting to a dead address for 10 s and keeps the process alive meanwhile. @throws WrongPeer among others */
+  /**
+   * Avoids fetch(), which keeps connecting to a dead address for 10 s and keeps the process alive meanwhile.
+   * @throws WrongPeer, among other errors
+   */
   get(member: MemberSettings, how: MemberRequest): Promise<MemberResponse> {
     return abortable(this.#exchange(member, how), AbortSignal.timeout(how.timeout));
   }
@@ -67,7 +79,10 @@ export class MemberClient {
     throw new OperationError(`${id} answers ${path} with ${response.statusCode ?? 0}`);
   }
 
-  /** After a rotation no connection is used that the former certificate has authenticated. */
+  /**
+   * Creates a new connection pool after a rotation, so that no connection authenticated by the old certificate is
+   * reused.
+   */
   #secureAgent(certificate: string): SecureAgent {
     if (this.#secure?.certificate !== certificate) {
       const { checkServerIdentity, ...tls } = groupTls(certificate);

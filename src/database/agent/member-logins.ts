@@ -1,4 +1,4 @@
-/** How the members of a database prove to each other who they are: each by an account of its own, and by the certificate that they share. */
+/** Authentication between members. Each member has its own account, and all share one certificate. */
 import { OperationError } from '../../base/errors.ts';
 import { replicaUser, type Account, type DatabaseAccounts } from '../accounts.ts';
 import type { MemberAddress, Upstream } from '../replication/member-parts.ts';
@@ -9,16 +9,16 @@ import type { KnownMembers } from './known-members.ts';
 export interface LoginParts {
   readonly self: string;
   readonly members: KnownMembers;
-  /** As the server has them now. */
+  /** Returns the accounts that the server currently has. */
   readonly accounts: () => DatabaseAccounts;
   readonly accountsFolder: string;
-  /** This member's server was started with the certificate. */
+  /** Returns whether this member's server was started with the certificate. */
   readonly isEncrypted: () => boolean;
 }
 
 export interface Asker {
   readonly secret: string;
-  /** So it has shown the certificate. */
+  /** The request came over TLS, so the requester has presented the certificate. */
   readonly isEncrypted: boolean;
 }
 
@@ -33,7 +33,7 @@ export class MemberLogins {
     return groupCertificate(this.#parts.accountsFolder);
   }
 
-  /** With which a member reads another one's writes. */
+  /** Returns the replication account of a member. */
   replica(id: string): Account {
     const user = replicaUser(id);
     const found = this.#parts.accounts().members?.replicas.find((account) => account.user === user);
@@ -42,7 +42,7 @@ export class MemberLogins {
     return found;
   }
 
-  /** How this member reads those of another one now. */
+  /** Returns the connection settings for replicating from another member. */
   async upstream({ id, host, port }: MemberAddress): Promise<Upstream> {
     const { self, members } = this.#parts;
     const { user, password } = this.replica(self);
@@ -50,7 +50,7 @@ export class MemberLogins {
     return { user, password, host, port, isEncrypted };
   }
 
-  /** How this member asks another one for its data. */
+  /** Builds the request for a clone from a donor. */
   async copyRequest(id: string): Promise<CopyRequest> {
     const { self, members } = this.#parts;
     const certificate = (await members.lacksCertificate(id)) ? undefined : await this.certificate();
@@ -58,7 +58,10 @@ export class MemberLogins {
     return { id, host, agentPort, secret: this.replica(self).password, certificate };
   }
 
-  /** Another member proves by its account that it is one, and by the certificate, if it has it. */
+  /**
+   * Authorizes a clone request. The requester needs a member's password, and also the certificate if that member has
+   * it.
+   */
   async mayCopy({ secret, isEncrypted }: Asker): Promise<boolean> {
     const { members } = this.#parts;
     const proves = ({ password, also = [] }: Account): boolean => [password, ...also].includes(secret);
@@ -67,7 +70,7 @@ export class MemberLogins {
     return isEncrypted || !this.#parts.isEncrypted() || members.lacksCertificate(member.id);
   }
 
-  /** With what is asked of the other members when they log in. */
+  /** Adds the certificate requirement to the replication accounts. */
   async withCertificates(accounts: DatabaseAccounts): Promise<DatabaseAccounts> {
     const { members, isEncrypted } = this.#parts;
     if (accounts.members === undefined || !isEncrypted()) return accounts;

@@ -1,6 +1,6 @@
 /**
- * HAProxy beside a member, which leads whoever connects to the primary or to a replica, wherever they are. It serves as long as
- * the agent runs, also while the member's own server does not.
+ * Runs HAProxy beside a member to route clients to the primary or a replica. It serves for as long as the agent runs,
+ * even while the member's own server is down.
  */
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { addressCommands, type ProxySpec } from '../replication/proxy-config.ts'
 import { writeProxyFiles } from '../replication/proxy-files.ts';
 import { startTool } from '../replication/tool.ts';
 
-/** How often it is looked whether a member has another address, and until HAProxy is started again; ms. */
+/** The interval between checks for changed member addresses, and the delay before HAProxy is restarted, in ms. */
 const LOOK_INTERVAL = 100;
 const AGAIN = 500;
 
@@ -19,10 +19,10 @@ export interface MemberProxyParts extends Pick<
   ProxySpec,
   'host' | 'writePort' | 'readPort' | 'members' | 'failoverTimeout'
 > {
-  /** For its files. */
+  /** The folder for HAProxy's configuration and socket. */
   readonly folder: string;
   readonly searchPath: string;
-  /** Where a member is now. */
+  /** Returns a member's current address. */
   readonly addressOf: (id: string) => string | undefined;
   readonly log: (line: string) => void;
 }
@@ -57,7 +57,7 @@ async function tellAddresses(
       const host = addressOf(id);
       if (host === undefined || isIP(host) === 0 || host === known.get(id)) continue;
       const commands = addressCommands({ id, host, port });
-      // It may not listen yet.
+      // HAProxy may not be listening yet.
       const isTold = await socket.ask(commands.join('; '), signal).then(
         () => true,
         () => false,

@@ -1,4 +1,7 @@
-/** The record of a single server in a pod. The controller writes it, so the mounted file is behind by up to a few minutes. */
+/**
+ * The record of a single server in a pod. The controller writes it to a ConfigMap, so the mounted file can lag by a few
+ * minutes.
+ */
 import { join } from 'node:path';
 import { writeJson } from '../../base/files.ts';
 import { readStampFile } from '../data-stamp.ts';
@@ -6,7 +9,10 @@ import type { RecordStore } from '../server/data-guard.ts';
 import { advanced } from '../server/data-record.ts';
 import type { AgentSettings } from './agent-settings.ts';
 
-/** The agent's own copy makes up for that while the pod lives: the scratch folder is not on the volume, and outlives the container. */
+/**
+ * The agent keeps its own copy to cover that lag while the pod lives. The scratch folder is not on the volume and
+ * survives a container restart.
+ */
 export function mountedRecord({ recordFile, scratchFolder }: AgentSettings): RecordStore {
   if (recordFile === undefined) return { read: async () => undefined, write: async () => undefined };
   const own = join(scratchFolder, 'record.json');

@@ -1,10 +1,13 @@
-/** On a machine a member's server is written down in a file, by which the others see that it has ended, and how it speaks. */
+/**
+ * On a machine, each member records its server's process in a file. Other members read it to see whether the server has
+ * exited and whether it uses TLS.
+ */
 import { readFile } from 'node:fs/promises';
 import { readIfThere, writeFileSafely } from '../../base/files.ts';
 import { identify, isAlive, type ProcessIdentity } from '../../base/process-identity.ts';
 
 interface NotedServer extends ProcessIdentity {
-  /** With the certificate that the members share. */
+  /** The server was started with the members' shared certificate. */
   readonly isEncrypted?: boolean;
 }
 
@@ -13,13 +16,13 @@ export async function noteServer(file: string, pid: number, isEncrypted: boolean
   if (identity !== undefined) await writeFileSafely(file, JSON.stringify({ ...identity, isEncrypted }));
 }
 
-/** False while none is written down. */
+/** Returns false if no server is recorded yet. */
 export async function hasEnded(file: string): Promise<boolean> {
   const text = await readFile(file, 'utf8').catch(() => '');
   return text !== '' && !isAlive(JSON.parse(text) as NotedServer);
 }
 
-/** False while none is written down. */
+/** Returns whether the server was started without the certificate, and false if none is recorded yet. */
 export async function hasStartedPlainly(file: string): Promise<boolean> {
   const text = await readIfThere(file);
   return text !== undefined && (JSON.parse(text) as NotedServer).isEncrypted !== true;

@@ -1,7 +1,7 @@
 /**
- * From one topology to another, while the data goes on. Each agent goes on in the old way until all of them are to have the new
- * one. Then whoever takes writes ends that, and says by the lease that all begin anew from its data: nothing that was acknowledged
- * is left behind, and nothing half done is left to a server that could not finish it.
+ * Changes the topology and keeps the data. Each agent runs the old topology until all agents want the new one. Then the
+ * primary stops accepting writes and records in the lease that all members restart from its data. No acknowledged write
+ * is lost, and no half-finished transaction is left to a server that could not recover it.
  */
 import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
@@ -11,18 +11,21 @@ import { claimOf } from '../replication/lease.ts';
 import { end, othersThan } from '../replication/member-server.ts';
 import type { MemberServer, MemberState } from '../replication/member-parts.ts';
 
-/** How long one statement may take; writes that are under way are waited for. In ms. */
+/** The timeout of each statement, in ms. It includes waiting for writes in progress. */
 const ANSWER_TIMEOUT = 10_000;
 
 /**
- * Whether all others are to copy each other in this way, too; undefined: one does not answer. In a Galera cluster they also have to be in
- * step: a server that is made read-only while another one joins may stand still for ever.
+ * Returns whether all other members want this topology too. An undefined state is a member that did not respond. Galera
+ * members must also be synced, because a server that becomes read-only while another one joins can hang forever.
  */
 export function areAgreed(topology: SeveralServers, others: readonly (MemberState | undefined)[]): boolean {
   return others.every((state) => state?.wanted === topology && state.galera?.isSynced !== false);
 }
 
-/** To be called when its member does not look after the server any more. The lease says whether it is done. */
+/**
+ * Writes the new topology to the lease, which the caller reads to see whether it worked. Call it only after the member
+ * has stopped managing the server.
+ */
 export async function passOn(
   topology: SeveralServers,
   { server, keeper, admin }: { server: MemberServer; keeper: LeaseKeeper; admin: Account },
@@ -31,7 +34,7 @@ export async function passOn(
   if (lease === undefined || lease.primary === null) return;
   const session = await server.connect(admin, ANSWER_TIMEOUT);
   try {
-    // It waits for the writes under way, and refuses new ones with a certain answer.
+    // This waits for writes in progress, and rejects new ones with a definite error.
     await session.run('SET GLOBAL read_only = 1');
     await end(session, await othersThan(session, [admin.user]));
     await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
@@ -43,10 +46,10 @@ export async function passOn(
     ...claimOf(lease.primary, lease.epoch + 1),
     position: null,
     branches: [],
-    // Nobody has a copy yet.
+    // No other member has a clone yet.
     history: randomUUID(),
     alone: true,
   } as const;
-  // Another one may follow after a while: then this one has lost its right to say so.
+  // If another member is promoted in the meantime, this one no longer holds the lease and gives up.
   await keeper.insist(next, lease);
 }

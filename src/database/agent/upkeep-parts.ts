@@ -1,7 +1,7 @@
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { ServerSession } from '../replication/server-session.ts';
 
-/** What an agent gives to the background tasks that look after its member's server. */
+/** The dependencies of the background tasks that maintain a member's server. */
 export interface UpkeepParts {
   /** The server's own folder. */
   readonly folder: string;

@@ -1,6 +1,6 @@
 /**
- * What a member does that has no part in the Galera cluster: it starts its server to join the others or to begin again, gets a copy of
- * the data first, or finds the majority again. Which of these is decided in next-start.ts.
+ * The role of a member that is not in Galera's primary component. It starts its server to join or bootstrap the
+ * cluster, clones a donor first, or restores quorum. next-start.ts decides which.
  */
 import { randomUUID } from 'node:crypto';
 import { restartDelay } from '../../base/backoff.ts';
@@ -15,24 +15,24 @@ import type { GaleraMemberParts } from './member-parts.ts';
 import { nextStart, reportsOf, type NextStart, type Standing } from './next-start.ts';
 import { parsePosition, positionText, type Position } from './position.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
-  /** Servers that have lost each other may come together again by themselves for so long. */
+  /** How long partitioned servers get to reconnect by themselves. */
   reunion: 5_000,
-  /** Servers join one after the other, but nobody waits longer for another one. */
+  /** Servers join one at a time. This is the longest that a member waits for its turn. */
   turn: 15_000,
-  /** Between two looks at data that can't be read. */
+  /** The interval between attempts to read the position of unreadable data. */
   look: 1_000,
 } as const;
 
-/** After so many clones without joining, the member says so and waits longer before each further one. */
+/** After this many clones without joining, the member reports a problem and backs off before each further clone. */
 const CLONES_IN_VAIN = 2;
 const CLONE_BACKOFF = { first: 60_000, most: 3_600_000 };
 
-/** A server that answers. */
+/** A server that has started and responds. */
 interface Started {
   readonly life: string;
-  /** It has begun the cluster; otherwise it has joined it. */
+  /** Whether it bootstrapped the cluster instead of joining it. */
   readonly begins: boolean;
 }
 
@@ -42,9 +42,9 @@ export class EntryDuty {
   #position: Position | null | undefined;
   #aloneSince: number | undefined;
   readonly #notice: BlockedNotice;
-  /** What the members said of their data when it last decided. */
+  /** The members' data reports at the time of the last decision. */
   #reports: readonly Reported[] = [];
-  /** Since its server last took part. */
+  /** The number of clones since the server was last in the cluster. */
   #clones = 0;
   #clonedAt = 0;
   #bootstrappedAt: number | undefined;
@@ -54,14 +54,14 @@ export class EntryDuty {
   #startsAt = 0;
   #looksAt = 0;
 
-  /** @param tell hears what only a person can mend */
+  /** @param tell receives problems that only an operator can fix */
   constructor(parts: GaleraMemberParts, tell: (problem: string) => void) {
     this.#parts = parts;
     this.#tell = tell;
     this.#notice = new BlockedNotice(parts.keeper, parts.clock);
   }
 
-  /** Of data without a server; null: it belongs to no cluster. */
+  /** The position of the data while no server runs. Null means that it belongs to no cluster. */
   get position(): Position | null | undefined {
     return this.#position;
   }
@@ -74,7 +74,7 @@ export class EntryDuty {
     return this.#notice.text !== undefined || this.#clones >= CLONES_IN_VAIN;
   }
 
-  /** Its server is connected with the majority. */
+  /** Called when the server is connected to the primary component. */
   arrive(): void {
     this.#aloneSince = undefined;
     this.#bootstrappedAt = undefined;
@@ -82,7 +82,7 @@ export class EntryDuty {
     this.#notice.clear();
   }
 
-  /** Its server has ended. */
+  /** Called when the server has exited. */
   end(): void {
     this.#position = undefined;
     this.#looksAt = 0;
@@ -90,10 +90,10 @@ export class EntryDuty {
     this.#bootstrappedAt = undefined;
   }
 
-  /** There is no server of this member. */
+  /** Takes the next step while this member has no running server. */
   async begin(lease: Lease): Promise<Started | undefined> {
     const { clock } = this.#parts;
-    // The others have to know how far it goes, also while it waits for its next start.
+    // The other members need this position even while this one is backing off.
     await this.#lookAtData();
     if (this.#position === undefined || clock() < this.#startsAt) return undefined;
     const next = await this.#next(lease, this.#position);
@@ -128,14 +128,14 @@ export class EntryDuty {
   }
 
   /**
-   * Its server runs, without the majority. When the others have ended, it is the cluster from now on, if it has everything;
-   * otherwise it makes room for the one that has.
+   * Handles a running server that has lost quorum. If the other servers have exited and this one has every write, it
+   * bootstraps a new primary component. Otherwise it stops, so that the member with every write can bootstrap.
    */
   async findOthers(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
     const { clock, others, ask, hasEnded, log, server, keeper } = this.#parts;
     this.#aloneSince ??= clock();
     const mayReunite = clock() - this.#aloneSince < keeper.stretch(TIMING.reunion);
-    // Who has ended does not come back as it was, and who has not joined yet was not there when they lost each other.
+    // Only a server that was running at the time of the partition, and still is, can reconnect.
     const mayReturn = others.map(async (member) => {
       const state = await ask(member);
       return state === undefined ? !(await hasEnded(member)) : state.life !== undefined;
@@ -176,12 +176,12 @@ export class EntryDuty {
     return nextStart(situation);
   }
 
-  /** So that one begins only. */
+  /** Takes the lease, which ensures that only one member bootstraps. */
   async #claim(lease: Lease, how: 'begin' | 'begin-anew'): Promise<boolean> {
     const { keeper, self } = this.#parts;
     const epoch = nextEpoch(lease, this.#reports);
     const isNew = how === 'begin-anew';
-    // A lease that was lost gets a position at once, since without one the next start would begin another cluster.
+    // A lost lease gets a position at once, because without one the next start would create a new cluster.
     const position = lease.position ?? this.#reports.find(({ id }) => id === self.id)?.data?.position ?? null;
     const data = isNew
       ? { position: null, history: randomUUID(), alone: false }
@@ -220,7 +220,7 @@ export class EntryDuty {
     try {
       if (isThere) await started;
     } finally {
-      // Its data has changed.
+      // The server has changed the data, so the position must be read again.
       this.#position = undefined;
       this.#looksAt = 0;
     }
@@ -228,13 +228,13 @@ export class EntryDuty {
     return isThere ? { life, begins } : undefined;
   }
 
-  /** One that can't start is tried again later each time. */
+  /** Increases the delay before the next start. */
   #backOff(): void {
     this.#failures += 1;
     this.#startsAt = this.#parts.clock() + restartDelay(this.#failures);
   }
 
-  /** From then on a person may name a server. */
+  /** Publishes that the members are blocked, which lets the operator choose a server. */
   async #askPerson(undecided: Undecided, lease: Lease): Promise<void> {
     // As long as a member may still respond, the lease has to keep saying who the writer was.
     const more =

@@ -1,7 +1,7 @@
 /**
- * One member of a Galera cluster, beside its server. The cluster itself sees to it that all have the same writes, and that only
- * a majority goes on. The members decide among themselves, by the lease, which one server takes writes, and who begins again after
- * all have ended.
+ * Manages one server of a Galera cluster. Galera itself ensures that all servers have the same writes and that only a
+ * quorum continues. The members use the lease to decide which single server accepts writes, and which one bootstraps
+ * after all have stopped.
  */
 import { errorCode } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
@@ -16,11 +16,11 @@ import { positionText } from './position.ts';
 import { ToldTrouble } from './told-trouble.ts';
 import { WriterDuty } from './writer-duty.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
   round: 50,
   answer: 5_000,
-  /** What a server said longer ago says nothing of it now. */
+  /** A server status older than this is stale. */
   fresh: 1_000,
 } as const;
 
@@ -36,7 +36,7 @@ export class GaleraMember implements Tending {
   readonly #trouble = new ToldTrouble();
   #running: Running | undefined;
   #seen: Seen | undefined;
-  /** What was last stamped and set, each with the run id of the server. */
+  /** The last stamp that was written and the last timeout that was set, each with the server's run id. */
   #stamped: string | undefined;
   #timeout: string | undefined;
   #isConnecting = false;
@@ -48,7 +48,9 @@ export class GaleraMember implements Tending {
     this.#writer = new WriterDuty(parts);
   }
 
-  /** Also while it gives another server a copy, which takes long: what is written here it has. */
+  /**
+   * This stays true while the server is a donor, which can take long, because it still has every write made through it.
+   */
   get takesWrites(): boolean {
     const { isSynced = false, isDonor = false } = this.#status ?? {};
     const { keeper, self } = this.#parts;
@@ -77,7 +79,7 @@ export class GaleraMember implements Tending {
   #galeraState(): GaleraState {
     const runs = this.#parts.server.process.isRunning;
     const { isPart = false, isSynced = false, keptFrom, position: running } = this.#status ?? {};
-    // One that still joins has no acknowledged write that the others lack.
+    // A server that is still joining has no acknowledged write that the others lack.
     const position = this.#running === undefined ? this.#entry.position : running;
     const about = { runs, isPart, isSynced, keptFrom, copies: this.#entry.isCopying };
     return { ...about, position: position && positionText(position) };
@@ -99,7 +101,7 @@ export class GaleraMember implements Tending {
     await this.#writer.stop(lease, running, () => this.#look(lease, running, true));
   }
 
-  /** Undefined when it is not known how the server is now. */
+  /** The server's status, or undefined if it is stale or the server is down. */
   get #status(): GroupStatus | undefined {
     const { clock, server, keeper } = this.#parts;
     if (this.#seen === undefined || !server.process.isRunning) return undefined;
@@ -116,7 +118,7 @@ export class GaleraMember implements Tending {
     if (!this.#entry.needsPerson) this.#problem = undefined;
   }
 
-  /** There is no server of this member. */
+  /** Runs while this member has no server. */
   async #begin(lease: Lease): Promise<void> {
     const { server, admin, log } = this.#parts;
     const started = await this.#entry.begin(lease);
@@ -143,7 +145,8 @@ export class GaleraMember implements Tending {
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
   async #followTimeout({ state }: Lease, { session, life }: Running): Promise<void> {
     const { keeper, others, hasEnded } = this.#parts;
-    // The next writer waits for the eviction of the last one, which must be quick when that has provably stopped.
+    // The next writer waits until the previous one is evicted, so eviction must be quick when that server has certainly
+    // stopped.
     const isDead = state !== 'active' && (await Promise.all(others.map(hasEnded))).includes(true);
     const timeout = isDead ? DEFAULT_TIMEOUT : keeper.timeout;
     if (this.#timeout === `${timeout} ${life}`) return;
@@ -151,7 +154,10 @@ export class GaleraMember implements Tending {
     await session.run(`SET GLOBAL wsrep_provider_options = '${evsTimeouts(timeout)}'`);
   }
 
-  /** A server with corrupt data stops once an intact one is there to be cloned. @returns whether it has stopped */
+  /**
+   * Stops a server with corrupt data once an intact donor is available.
+   * @returns whether it was stopped
+   */
   async #leaveIfCorrupt(): Promise<boolean> {
     const { server, others, ask, log } = this.#parts;
     const { damage } = await server.process.describe();
@@ -160,7 +166,7 @@ export class GaleraMember implements Tending {
     if (!states.some((state) => state?.galera?.isSynced === true && state.data?.damage === undefined))
       return false;
     log(`ends its server: its data is corrupt (${damage})`);
-    // After a crash the other servers would not have a majority.
+    // It shuts down cleanly, because after a crash the other servers would not have quorum.
     await server.process.shutDown();
     return true;
   }
@@ -169,7 +175,7 @@ export class GaleraMember implements Tending {
     const stamp = `${history} ${epoch} ${this.#running?.life}`;
     if (history === null || stamp === this.#stamped) return;
     this.#stamped = stamp;
-    // A full disk must not keep the member from its other duties, and the next epoch is stamped again.
+    // A full disk must not block the rest of the reconciliation, and the next epoch is stamped again.
     await this.#parts.server.process
       .stamp(history, epoch)
       .catch((error: unknown) => this.#tell(String(error)));
@@ -181,7 +187,7 @@ export class GaleraMember implements Tending {
     const status = groupStatus(
       new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'])])),
     );
-    // A server that has stood still calls itself in step until it notices that the others have gone on.
+    // A server that was frozen reports itself as synced until it notices that the others have moved on.
     if (!hasCaughtUp && this.#writer.isOpen && status.isPart && this.#status === undefined) {
       await this.#writer.wake(lease, running);
       return this.#look(lease, running, true);
@@ -210,7 +216,7 @@ export class GaleraMember implements Tending {
     void this.#reconnect();
   }
 
-  /** A connection that has ended does not come back by itself. A server that stands still is of no use to anybody. */
+  /** Reopens the admin connection, which does not reconnect by itself. A server that hangs is killed. */
   async #reconnect(): Promise<void> {
     const { server, admin, log } = this.#parts;
     const running = this.#running;

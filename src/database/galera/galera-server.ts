@@ -1,4 +1,4 @@
-/** A member's server in a Galera cluster, as the child of its agent. */
+/** A Galera member's server, which runs as a child of its agent. */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileSafely } from '../../base/files.ts';
@@ -16,12 +16,12 @@ import { writeTransfer } from './transfer.ts';
 export interface GaleraServerParts {
   readonly server: AgentServer;
   readonly place: CopyPlace;
-  /** The file of the library. */
+  /** The path of the Galera library. */
   readonly provider: string;
   readonly signal: AbortSignal;
 }
 
-/** How the next start is to be. */
+/** Whether a start bootstraps the cluster, and from which position. */
 export interface GaleraStart {
   readonly begins: boolean;
   readonly position: Position | undefined;
@@ -29,7 +29,7 @@ export interface GaleraStart {
 
 export class GaleraServer {
   readonly #parts: GaleraServerParts;
-  /** Of the last start. */
+  /** The settings of the most recent start. */
   start: GaleraStart = { begins: false, position: undefined };
 
   constructor(parts: GaleraServerParts) {
@@ -44,12 +44,15 @@ export class GaleraServer {
     return this.#parts.server;
   }
 
-  /** How far the data goes; undefined when it is none of a cluster. No server may be at work on it. */
+  /**
+   * Recovers the data's position, or returns undefined if the data belongs to no cluster. The server must not be
+   * running.
+   */
   async position(): Promise<Position | undefined> {
     const { place, provider, signal } = this.#parts;
     const { data } = serverPaths(place.folder);
     const { history, damage } = await this.process.describe();
-    // What was written since it was one has no numbers.
+    // Writes made outside Galera have no sequence numbers.
     if (history !== GALERA || damage !== undefined) return undefined;
     const args = [
       ...offlineServer(data, place),
@@ -68,7 +71,7 @@ export class GaleraServer {
     }
   }
 
-  /** Resolves when it answers. Without a position it begins another cluster. */
+  /** Starts the server and resolves when it responds. A bootstrap without a position creates a new cluster. */
   async run(start: GaleraStart, life: string): Promise<void> {
     const { place } = this.#parts;
     const { folder, scratch } = place;
@@ -81,7 +84,7 @@ export class GaleraServer {
     await this.process.start(start.begins ? 'primary' : 'replica', life);
   }
 
-  /** Replaces the data by a copy of another member's. */
+  /** Replaces the data with a clone of another member's. */
   async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
     const { place, signal } = this.#parts;
     await receiveCopy(member, place, { look: async () => undefined, isRedundant }, signal);

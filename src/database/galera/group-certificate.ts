@@ -1,14 +1,14 @@
 /**
- * By what the servers of one database know each other: a key and a certificate that they share, and of which each accepts
- * nothing else. Without it every process that reaches their ports could join a Galera cluster, and read what is copied. The
- * certificate signs itself, holds for ever, and is written as RFC 5280 says.
+ * Generates the key and certificate that all servers of one database share. Each server accepts only this certificate.
+ * Without it, any process that can reach their ports could join a Galera cluster or read the replication traffic. The
+ * certificate is self-signed, never expires, and follows RFC 5280.
  */
 import { generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 
-/** The file with both, beside the accounts of the servers. */
+/** The name of the file with the key and the certificate, which is stored beside the accounts. */
 export const GROUP_CERTIFICATE = 'group.pem';
 
-/** Tags of ASN.1. */
+/** ASN.1 tags. */
 const SEQUENCE = 0x30;
 const SET = 0x31;
 const INTEGER = 0x02;
@@ -18,13 +18,13 @@ const UTF8 = 0x0c;
 const UTC_TIME = 0x17;
 const GENERALIZED_TIME = 0x18;
 
-/** Of names in ASN.1, with their tag. */
+/** ASN.1 object identifiers, including their tag. */
 const ECDSA_WITH_SHA256 = Buffer.from('06082a8648ce3d040302', 'hex');
 const COMMON_NAME = Buffer.from('0603550403', 'hex');
 const BASIC_CONSTRAINTS = Buffer.from('0603551d13', 'hex');
 const TRUE = Buffer.from('0101ff', 'hex');
 
-/** A new pair, as PEM. */
+/** Returns a new key and certificate as PEM. */
 export function makeGroupCertificate(): string {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const algorithm = element(SEQUENCE, ECDSA_WITH_SHA256);
@@ -44,7 +44,7 @@ export function makeGroupCertificate(): string {
     SEQUENCE,
     // Version 3.
     element(0xa0, element(INTEGER, Buffer.from([2]))),
-    // Positive, whatever comes after its first byte.
+    // The leading 1 keeps the random serial number positive.
     element(INTEGER, Buffer.from([1]), randomBytes(15)),
     algorithm,
     name,
@@ -69,7 +69,7 @@ function text(tag: number, content: string): Buffer {
   return element(tag, Buffer.from(content));
 }
 
-/** One byte, or how many bytes follow, and those. */
+/** Encodes a DER length: either one byte, or a byte count followed by those bytes. */
 function lengthOf({ length }: Buffer): number[] {
   if (length < 0x80) return [length];
   return length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];

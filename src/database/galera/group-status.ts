@@ -1,33 +1,33 @@
-/** What a server says of the Galera cluster that it is in. Pure. */
+/** Interprets a server's wsrep status variables. Pure. */
 import { parsePosition, type Position } from './position.ts';
 
 export interface GroupStatus {
-  /** It is connected with the majority; it may lack writes yet. */
+  /** The server is in the primary component, but may still lack writes. */
   readonly isConnected: boolean;
-  /** It has its part in the cluster, and answers questions. */
+  /** The server is in the primary component and accepts queries (`wsrep_ready`). */
   readonly isPart: boolean;
-  /** It has what the others have; not while it gives one of them a copy. */
+  /** The server is Synced. A donor is not. */
   readonly isSynced: boolean;
   readonly isDonor: boolean;
   readonly position: Position | undefined;
-  /** The same, as its data says it; on the disk once the log of the engine is flushed. */
+  /** The position that the storage engine has recorded. It is durable once the engine's log is flushed. */
   readonly kept: Position | undefined;
-  /** How many transactions it has sent to the cluster since its start. */
+  /** How many transactions the server has sent to the cluster since it started. */
   readonly replicated: number;
-  /** The first write that it can still hand on by itself. */
+  /** The oldest write-set in its gcache, from which it can serve IST. */
   readonly keptFrom: number;
   /**
-   * Counted since its start: how often it asked the others to wait for it, for how long the cluster waited for anybody, in ms, and
-   * its writes that were undone for those of others.
+   * Counters since the server started: the flow control pauses that it requested, the ms that the cluster was paused by
+   * any server, and its transactions that were rolled back because of conflicts.
    */
   readonly pauses: number;
   readonly pausedFor: number;
   readonly conflicts: number;
-  /** It has asked the others to wait, and they still do. One such pause may last through many looks. */
+  /** The server's flow control request is still active. One pause may span many polls. */
   readonly isPausing: boolean;
 }
 
-/** @param values of `SHOW GLOBAL STATUS LIKE 'wsrep%'` by name */
+/** @param values the result of `SHOW GLOBAL STATUS LIKE 'wsrep%'`, by variable name */
 export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
   const text = (name: string): string => values.get(`wsrep_${name}`) ?? '';
   const isConnected = text('cluster_status') === 'Primary';
@@ -40,7 +40,8 @@ export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
     isSynced: isPart && state === 'Synced',
     isDonor: isPart && /^(?:Donor|Joined)/.test(state),
     position,
-    // Earlier releases, such as 11.4.5, don't tell. Without any position the cluster would begin anew after a crash, with any data.
+    // Older releases, such as 11.4.5, do not report the checkpoint. Without any position, a crashed cluster would be
+    // bootstrapped from arbitrary data.
     kept: values.has('wsrep_se_checkpoint') ? parsePosition(text('se_checkpoint')) : position,
     replicated: Number(text('replicated')),
     keptFrom: Number(text('local_cached_downto')),
@@ -51,10 +52,13 @@ export function groupStatus(values: ReadonlyMap<string, string>): GroupStatus {
   };
 }
 
-/** Short pauses are usual; this share of the time users notice. */
+/** Short flow control pauses are normal. Users notice them above this fraction of the time. */
 const MUCH = 0.1;
 
-/** What users notice of a member, by what has changed in the last `during` ms; undefined while all is well. */
+/**
+ * Describes a user-visible problem from the status change over the last `during` ms. Returns undefined if the member is
+ * healthy.
+ */
 export function trouble(before: GroupStatus, now: GroupStatus, during: number): string | undefined {
   if (!now.isConnected)
     return 'it has lost the majority of the servers, and answers nothing until it has found it again';

@@ -1,18 +1,21 @@
-/** A server that joins waits long for a cluster that has ended meanwhile, and nobody can begin again beside it. */
+/**
+ * Stops a joining server whose cluster has disappeared. It would wait for a long time, and no member can bootstrap
+ * while it runs.
+ */
 import { sleep } from '../../base/sleep.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
   look: 50,
-  /** A cluster that nobody has a part in for so long has ended. */
+  /** The cluster counts as gone when no member has been in it for this long. */
   vanished: 2_000,
 } as const;
 
 /**
- * Ends the server if it waits for nobody.
- * @param started settles when it has joined, or can't
- * @returns whether it was ended for that
+ * Kills the server if there is no cluster left to join.
+ * @param started settles when the server has joined or failed
+ * @returns whether the server was killed
  */
 export async function endedInVain(
   { others, ask, clock, server, log }: GaleraMemberParts,
@@ -24,7 +27,7 @@ export async function endedInVain(
   while (!over.signal.aborted && clock() - seenAt < TIMING.vanished) {
     await sleep(TIMING.look, over.signal);
     const states = await Promise.all(others.map(ask));
-    // Who does not answer may have a part in it.
+    // A member that does not respond may still be in the cluster.
     if (states.some((state) => state?.galera?.isPart !== false)) seenAt = clock();
   }
   if (over.signal.aborted) return false;

@@ -1,4 +1,4 @@
-/** What a member of a Galera cluster is given, and what its duties share. */
+/** The dependencies of a Galera member, shared by its roles. */
 import type { Account } from '../accounts.ts';
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../replication/member-parts.ts';
@@ -7,18 +7,18 @@ import type { GaleraServer } from './galera-server.ts';
 export interface GaleraMemberParts {
   readonly self: MemberAddress;
   readonly others: readonly MemberAddress[];
-  /** Ids of all members, in an order that stays. */
+  /** The ids of all members, in a stable order. */
   readonly order: readonly string[];
   readonly admin: Account;
   readonly server: GaleraServer;
   readonly keeper: LeaseKeeper;
-  /** Undefined when its agent does not answer in time. */
+  /** Returns a member's state, or undefined if its agent does not respond in time. */
   readonly ask: (member: MemberAddress) => Promise<MemberState | undefined>;
-  /** Whether a member's server has ended for certain. */
+  /** Returns whether a member's server has certainly exited. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
-  /** Resolves when no proxy leads anybody here for writes any more, once this member has stopped taking them. */
+  /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
   readonly withdrawn: () => Promise<void>;
-  /** Monotonic; ms. */
+  /** A monotonic clock, in ms. */
   readonly clock: () => number;
   readonly log: (line: string) => void;
 }

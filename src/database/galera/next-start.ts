@@ -1,35 +1,39 @@
 /**
- * What a member does that has no part in the cluster: join it, or begin it again after all have ended. The one with the latest
- * writes begins, and only when all have told how far they go: so nothing that was acknowledged is left behind. Pure.
+ * Decides whether a member outside the cluster joins it, or bootstraps it after all servers have stopped. The member
+ * with the latest writes bootstraps, and only after all members have reported their positions, so no acknowledged write
+ * is lost. Pure.
  */
 import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
 import { chosenByOperator, firstStart, isRolledBack, type Beginning } from '../recovery/first-start.ts';
 import type { Lease } from '../replication/lease.ts';
 import { parsePosition, type Position } from './position.ts';
 
-/** What is known of a member. */
+/** What is known about a member. */
 export interface Standing {
   readonly id: string;
-  /** It works in a cluster that has the majority. */
+  /** Its server is ready and in the primary component. */
   readonly isPart: boolean;
-  /** It has a server, in whatever state. */
+  /** Its server is running, in any state. */
   readonly runs: boolean;
-  /** How far its data goes; null: it has none of a cluster, undefined: it has not told yet. */
+  /**
+   * The position of its data. Null means that the data belongs to no cluster, and undefined that it has not reported
+   * yet.
+   */
   readonly position: Position | null | undefined;
-  /** The first write that it can still hand on by itself, without a copy of everything. */
+  /** The oldest write-set that it can serve by IST. */
   readonly keptFrom?: number | undefined;
-  /** It gets another one's data just now. */
+  /** It is currently cloning another member. */
   readonly copies?: boolean;
   readonly data?: DataReport | undefined;
 }
 
 export type NextStart =
   | { readonly kind: 'join' }
-  /** Takes over another member's data first. */
+  /** The member clones a donor first. */
   | { readonly kind: 'copy'; readonly from: string; readonly isRedundant: boolean }
-  /** Goes on with the cluster's UUID and numbers. */
+  /** The member bootstraps with the cluster's existing UUID and sequence numbers. */
   | { readonly kind: 'begin' }
-  /** Its data becomes that of another cluster, whatever the others have. */
+  /** The member bootstraps a new cluster from its data, whatever the others have. */
   | { readonly kind: 'begin-anew' }
   | { readonly kind: 'wait'; readonly for?: string }
   | Undecided;
@@ -37,10 +41,13 @@ export type NextStart =
 export interface Situation {
   readonly self: Standing;
   readonly others: readonly Standing[];
-  /** All members, in an order that stays. */
+  /** The ids of all members, in a stable order. */
   readonly order: readonly string[];
   readonly lease: Lease;
-  /** It waits for those that join before it: the cluster stands still for a moment for each, and longer for several at once. */
+  /**
+   * Whether it still waits for members that join before it. Each join stalls the cluster briefly, and concurrent joins
+   * stall it for longer.
+   */
   readonly isInTurn: boolean;
 }
 
@@ -53,26 +60,26 @@ export function nextStart(situation: Situation): NextStart {
   return first.id === self.id ? { kind: 'begin-anew' } : { kind: 'wait', for: first.id };
 }
 
-/** Undefined when the members have been a cluster already. */
+/** Decides who bootstraps a new cluster. Returns undefined if the members have already formed one. */
 function newCluster(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
   const chosen = chosenByOperator(lease);
   if (chosen !== undefined) return { kind: 'begin', id: chosen };
   return lease.position === null && !isRolledBack(lease, members) ? firstStart(lease, members) : undefined;
 }
 
-/** What all members have said of their data, in their order. */
+/** Returns the data reports of all members, in member order. */
 export function reportsOf({ self, others, order }: Situation): Reported[] {
   return order.map((id) => ({ id, data: [self, ...others].find((member) => member.id === id)?.data }));
 }
 
-/** What a member lacks it gets from the others, as long as they keep it. */
+/** A member joins by IST if another member still has the write-sets that it lacks. Otherwise it needs a clone. */
 function joining(situation: Situation, parts: readonly Standing[]): NextStart {
   const { position } = situation.self;
   if (position === undefined) return { kind: 'wait' };
   const alike = parts.filter((part) => part.position?.uuid === position?.uuid);
   if (position === null || alike.length === 0) return copying(situation, parts);
   const { seqno } = position;
-  // Who has more than all others has applied faster than they.
+  // A member that is ahead of all others has only applied faster, so it waits for them.
   if (alike.every((part) => (part.position?.seqno ?? 0) < seqno)) return { kind: 'wait' };
   if (!alike.some(({ keptFrom = Infinity }) => keptFrom <= seqno + 1)) return copying(situation, parts);
   const first = situation.isInTurn ? joinsBefore(situation) : undefined;
@@ -80,8 +87,8 @@ function joining(situation: Situation, parts: readonly Standing[]): NextStart {
 }
 
 /**
- * From one that takes no writes, if there is one; so the next one waits until the first has joined. A server that gives a copy while
- * another one joins can stand still for ever (stuck-copy.ts).
+ * Chooses a donor, preferably not the writer. Members clone one at a time, because a donor can hang forever if another
+ * server joins during the clone (see stuck-copy.ts).
  */
 function copying(situation: Situation, parts: readonly Standing[]): NextStart {
   const { self, others, lease, isInTurn } = situation;
@@ -95,7 +102,7 @@ function copying(situation: Situation, parts: readonly Standing[]): NextStart {
   return { kind: 'copy', from: from.id, isRedundant: hasReached(from, self.position) };
 }
 
-/** It joins, or is about to, or goes first to get a copy. */
+/** Returns whether the other member is joining, is about to join, or is ahead in the queue for a clone. */
 function isReady({ id, runs, position }: Standing, { self, order }: Situation): boolean {
   return runs || Boolean(position) || (position === null && order.indexOf(id) < order.indexOf(self.id));
 }
@@ -111,17 +118,17 @@ function hasReached({ position }: Standing, least: Position | null | undefined):
   return Boolean(least) && position?.uuid === least?.uuid && (position?.seqno ?? -1) >= (least?.seqno ?? 0);
 }
 
-/** All have ended, or have lost the others. */
+/** Decides who bootstraps when all servers have stopped or lost quorum. */
 function again({ self, others, order, lease }: Situation): NextStart {
   const all = [self, ...others];
   const silent = all.filter(({ position }) => position === undefined);
   if (silent.length > 0) return awaited(silent);
-  // Without a position in the lease, all members have to be of one cluster.
+  // Without a position in the lease, all members must belong to the same cluster.
   const least = parsePosition(lease.position) ?? { uuid: self.position?.uuid ?? '', seqno: 0 };
   const best = latest(all, [lease.primary, ...order], least);
   if (best === undefined || !isComplete(all, lease, least))
     return { kind: 'ask', why: whyNot(lease, best === undefined) };
-  // Two servers that had lost each other could come together again beside one that begins.
+  // Two partitioned servers could reconnect and form a second cluster beside the one being bootstrapped.
   const mayBegin = self.runs || others.every(({ runs }) => !runs);
   return best.id === self.id && mayBegin ? { kind: 'begin' } : { kind: 'wait', for: best.id };
 }
@@ -156,7 +163,10 @@ function whyNot({ position }: Lease, isBehind: boolean): string {
     : 'the last writes may have been only on volumes that are lost or older';
 }
 
-/** Of those that are not behind what was reached; among equals one that runs, and then the first. */
+/**
+ * Returns the most advanced member that is not behind `reached`. Ties go to a running server, and then to the first in
+ * `order`.
+ */
 function latest(
   all: readonly Standing[],
   order: readonly (string | null)[],

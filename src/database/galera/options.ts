@@ -1,4 +1,4 @@
-/** How a server is told of its Galera cluster, as lines of its options file. Pure. */
+/** Generates the Galera section of a server's option file. Pure. */
 import { hostAndPort } from '../../base/host-and-port.ts';
 import { quotedOption } from '../option-file.ts';
 import { DEFAULT_TIMEOUT } from '../replication/timeouts.ts';
@@ -9,29 +9,31 @@ import { TRANSFER_METHOD } from './transfer.ts';
 export interface GroupPlace {
   readonly id: string;
   readonly host: string;
-  /** Where it speaks with the others, and where it gets the writes that it lacks. */
+  /** The ports for group communication and for IST. */
   readonly groupPort: number;
   readonly transferPort: number;
 }
 
 export interface GaleraOptions {
-  /** The file of the library. */
+  /** The path of the Galera library. */
   readonly provider: string;
   readonly id: string;
-  /** Where clients reach it. */
+  /** The address at which clients reach the server. */
   readonly address: string;
-  /** Of all members. */
+  /** The addresses of all members. */
   readonly places: readonly GroupPlace[];
-  /** It begins the cluster, from this position of its data or as a new one; otherwise it joins the others. */
+  /**
+   * Whether the server bootstraps the cluster instead of joining it. Without a position it bootstraps a new cluster.
+   */
   readonly begins: boolean;
   readonly position: Position | undefined;
-  /** How long a member may be unresponsive before a failover, 2000 by default; ms. */
+  /** How long a member may be unresponsive before a failover, in ms. The default is 2000. */
   readonly failoverTimeout?: number;
 }
 
 /**
- * The agents decide who takes writes and who bootstraps the cluster, so it must not come back by itself from what each server
- * remembers of it (pc.recovery).
+ * The agents decide which server accepts writes and which one bootstraps, so Galera must not restore the primary
+ * component by itself (pc.recovery).
  */
 const PROVIDER = {
   'socket.ssl': 'yes',
@@ -40,13 +42,13 @@ const PROVIDER = {
   'pc.wait_prim_timeout': 'PT10S',
 } as const;
 
-/** In ms. Below this, the periods that follow from it would be shorter than Galera allows. */
+/** Below this many ms, the derived periods would be shorter than Galera allows. */
 const SHORTEST_FAILOVER_TIMEOUT = 1_000;
 
 /**
- * The timeouts of Galera's group membership for a failover timeout in ms, as a value for `SET GLOBAL wsrep_provider_options`. An
- * unresponsive server is evicted after half of that time, since all writes wait until then. The install timeout comes last, because
- * Galera refuses one that is longer than the current inactive timeout.
+ * Converts a failover timeout in ms to Galera's membership timeouts, as a value for `SET GLOBAL
+ * wsrep_provider_options`. An unresponsive server is evicted after half of that time, since all writes wait until then.
+ * The install timeout comes last, because Galera refuses one that is longer than the current inactive timeout.
  */
 export function evsTimeouts(timeoutMs: number): string {
   const timeout = Math.max(timeoutMs, SHORTEST_FAILOVER_TIMEOUT);
@@ -63,7 +65,7 @@ function evsPeriods(timeoutMs: number): Record<string, string> {
   return { 'evs.keepalive_period': period(timeout / 8), 'evs.join_retrans_period': period(timeout / 10) };
 }
 
-/** Galera takes durations in the form of ISO 8601. */
+/** Formats a duration in ISO 8601, as Galera expects. */
 function period(ms: number): string {
   return `PT${Math.round(ms) / 1_000}S`;
 }
@@ -75,10 +77,12 @@ function providerOptions(options: Readonly<Record<string, string | number>>): st
 }
 
 /**
- * As with replicas, a server begins read-only, and is told by its agent that it takes writes. One server writes, so numbers of
- * AUTO_INCREMENT need no gaps to differ between servers. A schema change ends a copy that is made just then, which is tried again;
- * otherwise it would fail itself. With the plugin that MariaDB 11 has for the provider's options, the agent could not tell a
- * server to go on without the others.
+ * Returns the option lines for a Galera server.
+ * - Like a replica, it starts read-only until its agent makes it the writer.
+ * - There is only one writer, so AUTO_INCREMENT values need no gaps between servers.
+ * - A schema change aborts a clone in progress, which is then retried. Otherwise the schema change would fail.
+ * - MariaDB 11's wsrep-provider plugin is off, because with it the agent could not bootstrap a running server.
+ *
  * @param gcacheSize in bytes
  */
 export function galeraLines(options: GaleraOptions, gcacheSize: number): string {

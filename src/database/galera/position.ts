@@ -1,6 +1,6 @@
 /**
- * How far the data of a member goes: a Galera cluster has a UUID, and numbers its writes. Positions of different clusters can't be
- * compared. Pure.
+ * A Galera position is a cluster UUID and a sequence number. Positions from different clusters cannot be compared.
+ * Pure.
  */
 
 export interface Position {
@@ -8,7 +8,7 @@ export interface Position {
   readonly seqno: number;
 }
 
-/** `UUID:SEQNO`, as the server writes it; undefined for data that belongs to no cluster. */
+/** Parses `UUID:SEQNO`. Returns undefined for data that belongs to no cluster. */
 export function parsePosition(text: string | null | undefined): Position | undefined {
   const found = /([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}):(\d+)/.exec(text ?? '');
   const [, uuid = '', seqno = ''] = found ?? [];
@@ -19,14 +19,15 @@ export function positionText({ uuid, seqno }: Position): string {
   return `${uuid}:${seqno}`;
 }
 
-/** What `mariadbd --wsrep-recover` says of the data. */
+/** Extracts the position from the output of `mariadbd --wsrep-recover`. */
 export function recoveredPosition(said: string): Position | undefined {
   return parsePosition(/Recovered position:(.*)/.exec(said)?.[1]);
 }
 
 /**
- * The content of `grastate.dat`. The position itself goes into the options; Galera takes it from there only when the UUIDs agree.
- * @param mayBegin without it the server refuses to begin a cluster after a crash
+ * Returns the content of `grastate.dat`. The position itself goes into the option file, and Galera uses it only if the
+ * UUIDs match.
+ * @param mayBegin sets `safe_to_bootstrap`, without which the server refuses to bootstrap after a crash
  */
 export function savedState({ uuid }: Position, mayBegin: boolean): string {
   return `# GALERA saved state

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { UserError } from '../../base/errors.ts';
 
-/** Where the packages of Debian, of Red Hat and of MariaDB itself put the library. */
+/** Where the Debian, Red Hat and MariaDB packages install the library. */
 const PLACES = [
   '/usr/lib/galera/libgalera_smm.so',
   '/usr/lib64/galera-4/libgalera_smm.so',
@@ -9,7 +9,10 @@ const PLACES = [
   '/usr/lib/libgalera_smm.so',
 ];
 
-/** The library with which servers form a Galera cluster. @throws UserError that says how to install it */
+/**
+ * Returns the path of the Galera library.
+ * @throws UserError that says how to install it
+ */
 export function requireGalera(): string {
   const found = PLACES.find((path) => existsSync(path));
   if (found !== undefined) return found;

@@ -1,20 +1,21 @@
 /**
- * A server of a Galera cluster stands still at the end of a copy of its data for a moment. When another one joins or ends just then, it
- * may stand still for ever (seen with MariaDB 10.11.19), and all writes with it. It can only be ended; nothing acknowledged is lost by that.
+ * A Galera donor pauses briefly at the end of a clone. If another server joins or leaves at that moment, the donor can
+ * hang forever and block all writes (seen with MariaDB 10.11.19). Killing it is the only remedy, and loses no
+ * acknowledged write.
  */
 import { sleep } from '../../base/sleep.ts';
 import type { MemberParts, MemberServer } from '../replication/member-parts.ts';
 
-/** In ms. */
+/** Both values are in ms. */
 const LOOK_INTERVAL = 1_000;
 const ANSWER_TIMEOUT = 5_000;
-/** How long writes may wait for a copy; s. */
+/** How long a clone may block commits, in seconds. */
 const MOST = 15;
 
 const STUCK = `SELECT ID FROM information_schema.PROCESSLIST
   WHERE INFO LIKE 'BACKUP STAGE BLOCK_COMMIT%' AND TIME > ${MOST}`;
 
-/** Looks after the server until the signal is aborted. */
+/** Kills the server if a clone hangs it. Runs until the signal is aborted. */
 export async function endStuck(
   server: MemberServer,
   { admin, log }: Pick<MemberParts, 'admin' | 'log'>,

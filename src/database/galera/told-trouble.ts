@@ -1,11 +1,11 @@
-/** What users have noticed of a server in a Galera cluster of late: found by comparing what it says now and then. */
+/** Tracks a Galera server's recent user-visible problems by comparing its status over time. */
 import { trouble, type GroupStatus } from './group-status.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
-  /** Over how long it is looked for trouble. */
+  /** The interval between the two statuses that are compared. */
   compare: 2_000,
-  /** For how long something that went wrong is told. */
+  /** How long a problem is reported after it was seen. */
   told: 30_000,
 } as const;
 
@@ -17,19 +17,19 @@ export class ToldTrouble {
     return this.#told?.text;
   }
 
-  /** @param at ms of a clock that never goes back */
+  /** @param at a monotonic time, in ms */
   note(status: GroupStatus, at: number): void {
     this.#before ??= { status, at };
     const since = at - this.#before.at;
     if (since < TIMING.compare && status.isConnected) return;
     const text = trouble(this.#before.status, status, since);
-    // A majority that is found again is no trouble any more.
+    // Lost quorum is backdated, so that it stops being reported as soon as quorum returns.
     if (text !== undefined) this.#told = { text, at: status.isConnected ? at : at - TIMING.told };
     else if (at - (this.#told?.at ?? 0) > TIMING.told) this.#told = undefined;
     this.#before = { status, at };
   }
 
-  /** Another server begins. */
+  /** Resets the state when the server has exited. */
   forget(): void {
     this.#before = undefined;
     this.#told = undefined;

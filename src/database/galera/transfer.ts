@@ -1,7 +1,7 @@
 /**
- * How a member gets what it lacks. All of the data is copied by the agents (copy.ts) before the server is started; what has been
- * written since, Galera sends by itself. For that it runs a program on both sides, found by its name, `wsrep_sst_METHOD`: this
- * one only says that the data is there.
+ * Holdfast's SST method, which transfers nothing. The agents clone the data (copy.ts) before the server starts, and
+ * Galera sends the later writes by IST. Galera still runs the script `wsrep_sst_METHOD` on both sides, so this one only
+ * reports that the data is already there.
  */
 import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
@@ -9,7 +9,7 @@ import { positionText, type Position } from './position.ts';
 
 export const TRANSFER_METHOD = 'holdfast';
 
-/** The joiner says where it is reached and what it has; the donor says that this is enough, or fails. */
+/** The joiner prints its address and position. The donor confirms that IST is enough, or fails. */
 const SCRIPT = (position: string): string => `#!/bin/sh
 # Written by Holdfast at each start.
 while [ $# -gt 0 ]; do
@@ -37,7 +37,7 @@ export async function writeTransfer(folder: string, position: Position | undefin
   await writeFile(join(folder, `wsrep_sst_${TRANSFER_METHOD}`), text, { mode: 0o700 });
 }
 
-/** Where the server looks for programs. */
+/** Adds the script's folder to the server's PATH. */
 export function pathWithTransfer(searchPath: string, folder: string): string {
   return `${searchPath}${delimiter}${folder}`;
 }

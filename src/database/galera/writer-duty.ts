@@ -1,6 +1,7 @@
 /**
- * Which one server of a Galera cluster takes writes. Others could as well, but then transactions would collide. Whoever follows
- * first applies all that the cluster has, so nobody reads less at the address for writes than was acknowledged there.
+ * The role that makes one Galera server the writer. Galera allows several writers, but their transactions would
+ * conflict. A new writer first applies everything that the cluster has, so a read at the write address always sees
+ * every acknowledged write.
  */
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -14,21 +15,26 @@ import type { GroupStatus } from './group-status.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
 import { positionText } from './position.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
-  /** How long the writer may say nothing, or not be in step, before another one follows. */
+  /** How long the writer may be unresponsive, or not synced, before a failover. */
   silent: 1_000,
   behind: 5_000,
-  /** The one that is named goes first. */
+  /** The head start of the standby that the lease names. */
   turn: 200,
-  /** How often it is noted how far the writes have come, and who could follow. */
+  /** How often the writer records its position and the standby in the lease. */
   note: 1_000,
-  /** A write has been committed this long after it was sent, and without another one for `idle` the cluster counts as idle. */
+  /**
+   * A write is committed at most `commit` after it was sent. The cluster counts as idle after `idle` without a write.
+   */
   commit: 200,
   idle: 500,
 } as const;
 
-/** Answered once the server has all that the cluster has written, and only while it belongs to the majority. */
+/**
+ * This query returns once the server has applied all of the cluster's writes, and succeeds only in the primary
+ * component.
+ */
 const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
 
 export class WriterDuty {
@@ -36,7 +42,7 @@ export class WriterDuty {
   readonly #gate: SwitchoverGate;
   #notedAt = 0;
   #openedAt = 0;
-  /** Changes of the membership also advance Galera's position, so that of the last write is kept apart. */
+  /** Membership changes also advance Galera's position, so the position of the last write is tracked separately. */
   #lastWrite: { readonly count: number; readonly at: number; readonly position: string | null } = {
     count: -1,
     at: 0,
@@ -46,9 +52,12 @@ export class WriterDuty {
   #hasTimedOut = false;
   #missingSince: number | undefined;
   #behindSince: number | undefined;
-  /** It takes writes, and connections for them belong here. */
+  /** This member accepts writes, and the proxies should route them here. */
   isOpen = false;
-  /** Its server would take writes, or somebody may still be led here for them: no other one may begin to. */
+  /**
+   * The server is writable, or a proxy may still route writes here. No other member may become writable until this is
+   * false.
+   */
   isReached = false;
 
   constructor(parts: GaleraMemberParts) {
@@ -56,13 +65,16 @@ export class WriterDuty {
     this.#gate = new SwitchoverGate(parts.keeper, parts.clock);
   }
 
-  /** Its server has ended. */
+  /** Called when the server has exited. */
   async end(lease: Lease): Promise<void> {
     this.isReached = false;
     await this.lose(lease);
   }
 
-  /** Its server does not work with the others, and so answers nobody: whoever is there may follow at once. */
+  /**
+   * Releases the lease when the server is outside the cluster. It rejects all queries then, so another member may take
+   * over at once.
+   */
   async lose(lease: Lease): Promise<void> {
     const { keeper, self } = this.#parts;
     const { primary, state } = lease;
@@ -71,7 +83,10 @@ export class WriterDuty {
     if (primary === self.id && state === 'active') await keeper.change({ state: 'released' }, lease);
   }
 
-  /** Records the last write before a clean stop. Any member that has it may then begin the cluster again without this one's volume. */
+  /**
+   * Records the last write before a clean shutdown. Any member that has that write may then bootstrap without this
+   * member's volume.
+   */
   async stop(lease: Lease, running: Running, look: () => Promise<GroupStatus>): Promise<void> {
     if (await this.#isAnotherJoining()) return;
     if (!(await this.#gate.close(running.session, lease))) return;
@@ -90,10 +105,14 @@ export class WriterDuty {
       this.#lastWrite = { count, at, position: kept === undefined ? null : positionText(kept) };
   }
 
-  /** It has stood still. Its server may be back in the cluster before it hears that another one has taken over. */
+  /**
+   * Revalidates the writer after it was frozen. Its server may rejoin the cluster before the agent learns of a
+   * failover.
+   */
   async wake(lease: Lease, { session }: Running): Promise<void> {
     const { self, server, log } = this.#parts;
-    // Also when it was replaced: to make it read-only while it still joins could stop all writes.
+    // It catches up even if it was replaced, because making it read-only while it is still joining could block all
+    // writes.
     await session.run(CATCH_UP).catch((error: unknown) => {
       if (lease.primary !== self.id && (error as { fatal?: unknown }).fatal === true) {
         log(`ends its server: it was replaced, and does not catch up (${messageOf(error)})`);
@@ -104,7 +123,7 @@ export class WriterDuty {
     this.isOpen = await this.#isOnlyOne(lease);
   }
 
-  /** @param look asks the server anew how it is */
+  /** @param look refreshes the server's status */
   async tend(
     lease: Lease,
     running: Running,
@@ -119,14 +138,15 @@ export class WriterDuty {
       if (!(await this.#handOver(lease, running))) await this.#note(lease, running, status);
     } else if (status.isSynced && (await this.#isOnlyOne(lease))) {
       await running.session.run(CATCH_UP);
-      // That lasts until the last writer is left out. A look from before would run out under the first clients, and cut them off.
+      // Catching up lasts until the previous writer is evicted. The earlier status would expire just as the first
+      // clients connect, and disconnect them.
       await look();
       await this.#open(lease, running, status);
       log('takes writes');
     }
   }
 
-  /** Whether nobody takes writes any more. */
+  /** Returns whether the writer is gone and this member may claim the lease. */
   async #isFree({ primary, state, standby }: Lease): Promise<boolean> {
     const { others, self, ask, hasEnded, clock } = this.#parts;
     const writer = others.find(({ id }) => id === primary);
@@ -154,7 +174,7 @@ export class WriterDuty {
     const { epoch, primary, history } = lease;
     const { keeper, self, log } = this.#parts;
     const backoff = this.#hasTimedOut ? keeper.backoff() : {};
-    // A lease that was lost needs a history again.
+    // A lease that was lost needs a new history.
     const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
     if (await keeper.change(next, { epoch })) log(`takes over from ${primary ?? 'nobody'}`);
     this.#missingSince = undefined;
@@ -162,8 +182,8 @@ export class WriterDuty {
   }
 
   /**
-   * Whoever reads at another one that is still reached would miss what is written here. One of which nothing is known may have taken
-   * over, unless the lease can still be changed from here.
+   * Returns whether no other member can still be reached as the writer, where clients would miss the writes made here.
+   * A member in an unknown state may have taken over, unless this one can still update the lease.
    */
   async #isOnlyOne(lease: Lease): Promise<boolean> {
     const { others, ask, hasEnded, keeper } = this.#parts;
@@ -178,7 +198,7 @@ export class WriterDuty {
     return keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
 
-  /** Of a server that has everything that was written anywhere. */
+  /** Makes the server writable. It must already have applied all of the cluster's writes. */
   async #open(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
     const { keeper } = this.#parts;
     await session.run('SET GLOBAL read_only = 0');
@@ -192,7 +212,7 @@ export class WriterDuty {
     await keeper.insist({ state: 'active', position, activity: 'busy', blocked: null }, lease);
   }
 
-  /** Refuses writes first, so that whoever is cut off after that knows of each whether it was made. */
+  /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
   async #close({ session }: Running): Promise<void> {
     const { admin, withdrawn } = this.#parts;
     await session.run('SET GLOBAL read_only = 1');
@@ -202,7 +222,10 @@ export class WriterDuty {
     this.isReached = false;
   }
 
-  /** Another one has taken over. A server that hangs on its way to read-only applies nothing any more, so it joins anew. */
+  /**
+   * Steps down after another member has taken over. A server that hangs while becoming read-only stops applying writes,
+   * so it is killed and rejoins.
+   */
   async #giveWay(running: Running): Promise<void> {
     const { server, log } = this.#parts;
     await this.#close(running).catch((error: unknown) => {
@@ -214,7 +237,7 @@ export class WriterDuty {
   async #handOver(lease: Lease, running: Running): Promise<boolean> {
     const { wanted, epoch, blocked } = lease;
     const { self, others, ask, keeper, log } = this.#parts;
-    // It is what was asked for: later the same wish would move it back there.
+    // The request is fulfilled. If it stayed, it would move the writer back here after the next failover.
     if (wanted === self.id) await keeper.change({ wanted: null }, { epoch });
     if (wanted === null) this.#gate.reset();
     if (wanted === null || wanted === self.id || blocked !== null) return false;
@@ -237,7 +260,7 @@ export class WriterDuty {
     return true;
   }
 
-  /** A server that is made read-only just then may stand still for ever. */
+  /** A server that is made read-only while another one joins can hang forever. */
   async #isAnotherJoining(): Promise<boolean> {
     const { others, ask } = this.#parts;
     return (await Promise.all(others.map(ask))).some(
@@ -245,7 +268,7 @@ export class WriterDuty {
     );
   }
 
-  /** How far the writes have come, and who would follow. */
+  /** Records the position and the standby in the lease. */
   async #note(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
     const { keeper, others, ask, clock } = this.#parts;
     this.#followWrites(status);
@@ -273,7 +296,10 @@ export class WriterDuty {
   }
 }
 
-/** Never more than would be there after a crash: later the cluster does not go back behind it. */
+/**
+ * Flushes the engine's log and returns a position that survives a crash, because a later bootstrap refuses data that is
+ * behind it.
+ */
 async function keptPosition(session: Running['session'], { kept }: GroupStatus): Promise<string | null> {
   await session.run('FLUSH NO_WRITE_TO_BINLOG ENGINE LOGS');
   return kept === undefined ? null : positionText(kept);

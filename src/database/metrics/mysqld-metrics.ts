@@ -1,14 +1,14 @@
 /**
- * What a server says of itself, for Prometheus, under the names that mysqld_exporter gives it: its dashboards and alerts go on.
- * Pure.
+ * Formats a server's status as Prometheus metrics. The names match mysqld_exporter, so existing dashboards and alerts
+ * work. Pure.
  */
 export type ShownRow = Readonly<Record<string, string | number | null>>;
 
 export interface Shown {
-  /** SHOW GLOBAL STATUS and SHOW GLOBAL VARIABLES, a row for each name. */
+  /** The rows of SHOW GLOBAL STATUS and SHOW GLOBAL VARIABLES. */
   readonly status: readonly ShownRow[];
   readonly variables: readonly ShownRow[];
-  /** SHOW ALL SLAVES STATUS, a row for each server that it reads from. */
+  /** The rows of SHOW ALL SLAVES STATUS, one per upstream. */
   readonly replicas: readonly ShownRow[];
 }
 
@@ -21,7 +21,7 @@ interface Sample {
   readonly labels?: Labels;
 }
 
-/** Names of the server that are values of one label, and what that is called then. */
+/** Status variables with these prefixes become one metric, with the rest of the name as a label. */
 const GROUPS: readonly [prefix: string, name: string, label: string][] = [
   ['com_', 'commands_total', 'command'],
   ['handler_', 'handlers_total', 'handler'],
@@ -44,11 +44,14 @@ const WORDS: Readonly<Record<string, number>> = {
   disconnected: 0,
 };
 
-/** In Prometheus's text format. @param shown undefined while the server does not answer */
+/**
+ * Returns the Prometheus text format.
+ * @param shown undefined if the server does not respond
+ */
 export function metricsText(shown: Shown | undefined): string {
   const up: Sample = { name: 'mysql_up', type: 'gauge', value: shown === undefined ? 0 : 1 };
   const samples = shown === undefined ? [up] : [up, ...samplesOf(shown)];
-  // All of one name have to follow each other.
+  // Samples of the same metric must be adjacent.
   const families = Map.groupBy(samples, ({ name }) => name);
   return [...families]
     .map(([name, all]) => `# TYPE ${name} ${all[0]?.type}\n${all.map(line).join('')}`)
@@ -109,7 +112,7 @@ function replicaSamples(row: ShownRow): Sample[] {
   );
 }
 
-/** None for what is no number, such as a name. */
+/** Returns no sample for a value that is not numeric, such as a name. */
 function numbered(shown: string | number | null | undefined, sample: (value: number) => Sample): Sample[] {
   const text = String(shown ?? '').toLowerCase();
   const value = WORDS[text] ?? (/^-?\d+(\.\d+)?$/.test(text) ? Number(text) : undefined);

@@ -1,9 +1,9 @@
-/** Asks a server on this machine how it is. */
+/** Queries a local server for the data behind its metrics. */
 import type { Account } from '../accounts.ts';
 import { ServerSession } from '../replication/server-session.ts';
 import type { Shown } from './mysqld-metrics.ts';
 
-/** Undefined when it does not answer each question in time; ms. */
+/** Returns undefined if a query fails or takes longer than `timeout` ms. */
 export async function showAll(
   socketPath: string,
   account: Account,

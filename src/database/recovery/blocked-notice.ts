@@ -1,16 +1,22 @@
-/** Publishes in the lease that the members cannot decide, which `status` shows and which lets the operator name a member. */
+/**
+ * Records in the lease that the members cannot choose a primary. `holdfast status` shows this, and the operator can
+ * then choose one.
+ */
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 import type { Lease, LeaseChange } from '../replication/lease.ts';
 import { blockedText, type Reported, type Undecided } from './data-report.ts';
 
-/** How long a state has to last before it is published. A member may just be restarting, and crash recovery takes time; ms. */
+/**
+ * How long a state must last before it is published, in ms. A member may just be restarting, and crash recovery takes
+ * time.
+ */
 const PATIENCE = { unresponsive: 10_000, starting: 60_000, final: 1_000 } as const;
 
 export class BlockedNotice {
   readonly #keeper: LeaseKeeper;
   readonly #clock: () => number;
   #since: { readonly kind: keyof typeof PATIENCE; readonly at: number } | undefined;
-  /** What this member has published. Members that see different things must not keep overwriting each other. */
+  /** The text that this member has published. Members with different views must not keep overwriting each other. */
   text: string | undefined;
 
   constructor(keeper: LeaseKeeper, clock: () => number) {
@@ -23,7 +29,7 @@ export class BlockedNotice {
     this.text = undefined;
   }
 
-  /** @param more what else changes in the lease */
+  /** @param more other lease fields to change in the same write */
   async raise(
     undecided: Undecided,
     members: readonly Reported[],
@@ -32,7 +38,7 @@ export class BlockedNotice {
   ): Promise<void> {
     const [keeper, kind] = [this.#keeper, undecided.awaited ?? ('final' as const)];
     if (this.#since?.kind !== kind) this.#since = { kind, at: this.#clock() };
-    // A primary that still writes the lease is only out of this member's reach.
+    // A primary that still updates the lease is alive, and only unreachable from this member.
     const waited = Math.min(this.#clock() - this.#since.at, keeper.silentFor);
     if (waited < keeper.stretch(PATIENCE[kind])) return;
     const text = blockedText(undecided, members, lease.history);

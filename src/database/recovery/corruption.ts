@@ -1,18 +1,18 @@
-/** Finds out whether a member's data is corrupt, so that the member is re-cloned and never promoted. */
+/** Detects corrupt data, so that the member is re-cloned and never promoted. */
 import { quotedName } from '../accounts.ts';
 import type { ServerSession } from '../replication/server-session.ts';
 import { NOT_SHARED } from '../server/prepare-server.ts';
 import { errorNumber } from '../server-error.ts';
 
-/** A start that fails for one of these reasons says nothing against the data. They are the sentences of `diagnose`. */
+/** These phrases from `diagnose` blame the environment and not the data. */
 const ENVIRONMENT = /is full|is at work on|not enough memory|may not read|port is taken|SIGKILL|SIGTERM/;
 
-/** Whether a server that ended like this before it had started may have corrupt data. Pure. */
+/** Returns whether this exit during startup may be caused by corrupt data. Pure. */
 export function blamesData(exit: string): boolean {
   return !ENVIRONMENT.test(exit);
 }
 
-/** What InnoDB logs when it reads a page that fails its checksum. Pure. */
+/** Returns the line that InnoDB logs when a page fails its checksum. Pure. */
 export function corruptionIn(log: string): string | undefined {
   return /^[\d :-]+\[ERROR\] (InnoDB: (?:Database page corruption|Failed to read page|File .* is corrupted).*)/m.exec(
     log,
@@ -21,11 +21,17 @@ export function corruptionIn(log: string): string | undefined {
 
 /** MariaDB's errors for a table whose files are missing or unreadable. */
 const BROKEN_TABLE = new Set([1030, 1033, 1034, 1712, 1877, 1932]);
-/** A start reads tables for this long. The rest is only opened, and corruption there shows when a query reads the page; ms. */
+/**
+ * The time budget for scanning tables at startup, in ms. The remaining tables are only opened, so corruption in them
+ * shows when a query reads the page.
+ */
 const SCAN_BUDGET = 1_000;
 const LEAST_SCAN = 10;
 
-/** Reads the InnoDB tables. Others are left alone, since opening a MEMORY table writes to the binary log. */
+/**
+ * Scans the InnoDB tables and describes the first unreadable one. Other engines are skipped, since opening a MEMORY
+ * table writes to the binary log.
+ */
 export async function brokenTable(session: ServerSession, clock: () => number): Promise<string | undefined> {
   // A Galera server that is still joining refuses queries otherwise.
   await session.run(NOT_SHARED);

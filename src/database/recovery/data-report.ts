@@ -1,15 +1,15 @@
-/** What a member tells the others about its data, so that they can decide whose data is the newest. Pure. */
+/** The report that a member gives about its data, from which the members decide whose data is newest. Pure. */
 
-/** The history of data that is that of a Galera cluster. */
+/** The value of `history` for data that belongs to a Galera cluster. */
 export const GALERA = 'galera';
 
 export interface DataReport {
   readonly hasData: boolean;
-  /** The database that the data belongs to. Undefined when it was last used by a single server, or there is none. */
+  /** The database that the data belongs to. Undefined if there is no data, or a single server used it last. */
   readonly history?: string | undefined;
-  /** The last epoch of the lease in which this data was in use. Data of a release without stamps has none. */
+  /** The last lease epoch in which this data was in use. Data from a release that predates stamps has none. */
   readonly epoch?: number | undefined;
-  /** How far the data goes: a GTID, or `UUID:SEQNO` on Galera. Undefined until that is known, and null when it cannot be known. */
+  /** A GTID, or `UUID:SEQNO` on Galera. It is undefined until it is known, and null if it cannot be determined. */
   readonly position?: string | null | undefined;
   /** Why the data is corrupt. */
   readonly damage?: string | undefined;
@@ -17,24 +17,27 @@ export interface DataReport {
   readonly lacksRelayLog?: boolean | undefined;
   /** Its server has run since it was the primary, so its volume cannot have been changed. */
   readonly hasAll?: boolean | undefined;
-  /** Why the platform's record of the database does not describe this data. */
+  /** Why this data does not match the platform's record of the database. */
   readonly recordMismatch?: string | undefined;
 }
 
-/** A member, with its report. That is undefined when its agent does not respond. */
+/** A member and its report, which is undefined if its agent does not respond. */
 export interface Reported {
   readonly id: string;
   readonly data: DataReport | undefined;
 }
 
-/** Nobody can prove who has the newest data. `awaited` is set when that may change, once members respond or have started. */
+/**
+ * No member can prove that it has the newest data. `awaited` is set if that may change once members respond or finish
+ * starting.
+ */
 export interface Undecided {
   readonly kind: 'ask';
   readonly why: string;
   readonly awaited?: 'unresponsive' | 'starting';
 }
 
-/** Undefined when all of these members have reported how far their data goes. */
+/** Returns what to wait for, or undefined if all of these members have reported their positions. */
 export function awaiting(needed: readonly Reported[]): Undecided | undefined {
   const missing = needed.filter(({ data }) => data?.position === undefined);
   if (missing.length === 0) return undefined;
@@ -45,12 +48,12 @@ export function awaiting(needed: readonly Reported[]): Undecided | undefined {
 const STOPPED = 'Holdfast has stopped, because it cannot prove which server has every acknowledged write';
 const WAITS = 'Holdfast waits, because it cannot prove yet which server has every acknowledged write';
 
-/** Whether this is a `blockedText` that waiting will not change. */
+/** Returns whether this is a `blockedText` that waiting will not resolve. */
 export function needsOperator(problem: string | null | undefined): boolean {
   return problem?.startsWith(STOPPED) === true;
 }
 
-/** Names the reason, every member's position and the command that continues. */
+/** Builds the message with the reason, every member's position and the command to continue. */
 export function blockedText(
   { why, awaited }: Undecided,
   members: readonly Reported[],
@@ -76,7 +79,7 @@ function describe(data: DataReport | undefined, history: string | null): string 
   return notes.filter((note) => note !== false).join(', ');
 }
 
-/** A Galera position shows its cluster by itself. */
+/** A Galera position already contains its cluster's UUID, so it is never labelled as foreign. */
 function isForeign(data: DataReport, history: string | null): boolean {
   return history !== null && data.history !== history && data.history !== GALERA;
 }

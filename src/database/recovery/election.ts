@@ -1,7 +1,7 @@
 /**
- * Which member of a replicated database becomes the primary when no running standby can take over. Any restarted member's volume may be
- * empty, older, foreign or corrupt, so none is believed by itself. Every acknowledged write is on two members; with at most one bad volume
- * it is therefore on the most advanced of the members that could have it. Pure.
+ * Elects the primary of a replicated database when no running standby can take over. Any restarted member's volume may
+ * be empty, outdated, foreign or corrupt, so none is trusted on its own. Every acknowledged write is on two members.
+ * With at most one bad volume, it is therefore on the most advanced of the members that could have it. Pure.
  */
 import { sequenceOf, writerOf } from '../replication/gtid.ts';
 import { isOpening, type Lease } from '../replication/lease.ts';
@@ -17,7 +17,7 @@ interface Sound {
   readonly sequence: number;
 }
 
-/** @param reports of all members, in the order that gives each its `server_id` */
+/** @param reports the reports of all members, in `server_id` order */
 export function elect(lease: Lease, reports: readonly Reported[]): Verdict {
   const chosen = chosenByOperator(lease);
   if (chosen !== undefined) return { kind: 'begin', id: chosen };
@@ -74,8 +74,9 @@ function hasWitnesses(lease: Lease, members: readonly Reported[], sound: readonl
 }
 
 /**
- * How much of the database's history a member has; -1 when that is unknown. Only the lease's primary has written beyond the lease's
- * position, so anything else there is the unacknowledged end of an earlier primary's binary log.
+ * Returns how much of the database's history a member has, or -1 if that is unknown. Only the lease's primary has
+ * written beyond the lease's position, so anything else there is the unacknowledged tail of an earlier primary's binary
+ * log.
  */
 function progressOf({ id, data, sequence }: Sound, lease: Lease, members: readonly Reported[]): number {
   const { position, primary, epoch } = lease;
@@ -87,7 +88,10 @@ function progressOf({ id, data, sequence }: Sound, lease: Lease, members: readon
   return writer === writerOf(position) ? Math.min(sequence, sequenceOf(position)) : -1;
 }
 
-/** Nothing says who had the last writes, so all members have to be intact, and one has to be ahead in every respect. */
+/**
+ * Without a lease it is unknown who had the last writes, so all members must be intact and one must lead in both
+ * position and epoch.
+ */
 function withoutLease(members: readonly Reported[]): Verdict {
   const sound = soundOf(members, members[0]?.data?.history ?? '');
   const best = sound.find((one) =>

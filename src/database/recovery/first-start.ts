@@ -1,4 +1,7 @@
-/** Whose data a database starts from when no member has taken writes under this lease yet, on replication and on Galera. Pure. */
+/**
+ * Decides whose data a database starts from when no member has accepted writes under this lease yet. Replication and
+ * Galera both use it. Pure.
+ */
 import type { Lease } from '../replication/lease.ts';
 import { awaiting, type Reported, type Undecided } from './data-report.ts';
 
@@ -8,19 +11,20 @@ export interface Beginning {
   readonly id: string;
 }
 
-/** The member that the operator has named, which counts only while Holdfast cannot decide by itself. */
+/** Returns the member that the operator chose. The choice counts only while Holdfast cannot decide by itself. */
 export function chosenByOperator({ primary, blocked, wanted }: Lease): string | undefined {
   return primary === null || blocked !== null ? (wanted ?? undefined) : undefined;
 }
 
-/** The epoch of the next primary. A lease that was lost or rolled back has an earlier one than the members' data. */
+/** Returns the next primary's epoch. A lease that was lost or rolled back has a lower epoch than the members' data. */
 export function nextEpoch({ epoch }: Lease, members: readonly Reported[]): number {
   return Math.max(epoch, ...members.map(({ data }) => data?.epoch ?? 0)) + 1;
 }
 
 /**
- * Whether a member has worked under a later lease than this one, which must then have been rolled back. The epochs of another history
- * say nothing, since members keep their old data while a single server runs. Only that of a primary that is about to open counts.
+ * Returns whether a member has run under a later lease, which means that this one was rolled back. Epochs from another
+ * history are ignored, since members keep their old data while a single server runs. The exception is a primary that is
+ * about to start a new history.
  */
 export function isRolledBack(
   { history, epoch, position, primary }: Lease,
@@ -33,9 +37,10 @@ export function isRolledBack(
 }
 
 /**
- * The lease names the member whose data begins the history, after a change of the topology or an interrupted first start. A blank lease
- * means the first member. An empty data directory is initialised only when nothing says that the database has existed.
- * @returns undefined when the lease is blank although there were members before, so that it must have been lost
+ * Chooses the member whose data starts the history. After a topology change or an interrupted first start the lease
+ * names it, and a blank lease means the first member. An empty data directory is initialized only if nothing shows that
+ * the database has existed.
+ * @returns undefined if the lease is blank although there were members before, which means that it was lost
  */
 export function firstStart(lease: Lease, members: readonly Reported[]): Beginning | Undecided | undefined {
   const first = members.find(({ id }) => id === lease.primary) ?? members[0];

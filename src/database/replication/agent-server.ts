@@ -1,4 +1,4 @@
-/** A member's server as the child of its agent, with data of its own or copied from another member. */
+/** A member's server, which runs as a child of its agent on its own data or on a clone. */
 import { existsSync } from 'node:fs';
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,23 +22,23 @@ import type { MemberAddress, MemberServer } from './member-parts.ts';
 import { relayLogs, replayRelayLog } from './relay-replay.ts';
 import { ServerSession } from './server-session.ts';
 
-/** How long a server may take to answer after its start, with a recovery before that; ms. */
+/** How long a server may take to respond after it starts, including crash recovery, in ms. */
 const START_TIMEOUT = 600_000;
-/** A disk with less counts as full; bytes. */
+/** A disk with fewer free bytes than this counts as full. */
 const LEAST_ROOM = 1_048_576;
 const POLL = 20;
 const CONNECT_TIMEOUT = 2_000;
 const SWAP_POLL = 500;
 const CHECK_TIMEOUT = 60_000;
 const SHUTDOWN_TIMEOUT = 30_000;
-/** After so many failed starts in a row that nothing else explains, the data counts as corrupt. */
+/** After this many consecutive failed starts with no other explanation, the data counts as corrupt. */
 const FAILED_STARTS = 2;
 
-/** How a start is to be; the options of the server are made from it. */
+/** The settings of one start, from which the server's options are generated. */
 export interface Start {
   readonly as: 'primary' | 'replica';
   readonly life: string;
-  /** The members have a certificate, with which they read each other's writes encrypted. */
+  /** The members have a shared certificate, so replication uses TLS. */
   readonly isEncrypted: boolean;
 }
 
@@ -47,33 +47,33 @@ export interface AgentServerParts {
   readonly supervisor: ServerSupervisor;
   readonly place: CopyPlace;
   readonly socketPath: string;
-  /** With the platform's record of the database, if it keeps one. */
+  /** The file with the platform's record of the database, if it keeps one. */
   readonly recordFile: string | undefined;
-  /** The administrator, as the server knows it. */
+  /** Returns the administrator account that the server currently has. */
   readonly admin: () => Promise<Account>;
-  /** By which the members know each other, if there is one. */
+  /** Returns the members' shared certificate, if there is one. */
   readonly certificate: () => Promise<string | undefined>;
-  /** Told before each start. */
+  /** Called before each start. */
   readonly onStart: (start: Start) => void;
-  /** Told with the process that was started. */
+  /** Called once the process has been spawned. */
   readonly onStarted: (pid: number, start: Start) => Promise<void>;
-  /** Told when a copy of another member's data is whole, before it takes the place of data that has been a replica's or a primary's. */
+  /** Called when a clone is complete, before it replaces the data of a former replica or primary. */
   readonly onReplace: (from: MemberAddress) => Promise<void>;
   readonly signal: AbortSignal;
 }
 
-/** Says of which database with several servers the data in a server's folder is a copy. */
+/** Returns the path of the file that says which multi-server database the data in `folder` belongs to. */
 export function historyFile(folder: string): string {
   return join(folder, 'history');
 }
 
 export class AgentServer implements MemberServer {
   readonly #parts: AgentServerParts;
-  /** That which the server has. */
+  /** The certificate that the server has loaded. */
   #certificate: string | undefined;
-  /** What the files said when the server was started or they were last written. */
+  /** The cached report from the files, as of the server's start or their last write. */
   #stored: DataReport | undefined;
-  /** Which file the running server has opened as its system tablespace, and whether that was still in place at the last poll. */
+  /** The system tablespace that the running server has open, and whether it was still in place at the last poll. */
   #opened: { readonly file: string | undefined; readonly at: number; readonly isThere: boolean } | undefined;
   #failedStarts = 0;
   #damage: string | undefined;
@@ -97,7 +97,9 @@ export class AgentServer implements MemberServer {
     return stored.hasData ? { ...stored, damage } : stored;
   }
 
-  /** A server goes on with the files that it has open when its volume is emptied or swapped, and loses them at its end. */
+  /**
+   * Detects a volume that was emptied or swapped. The server keeps using its open files, and loses them when it exits.
+   */
   async #swapped(): Promise<string | undefined> {
     if (!this.isRunning || this.#opened === undefined) return undefined;
     if (performance.now() - this.#opened.at > SWAP_POLL) {
@@ -116,7 +118,7 @@ export class AgentServer implements MemberServer {
     return found && `${found.dev} ${found.ino}`;
   }
 
-  /** The stamp counts before the history file, which lies beside the data directory and so may outlive it. */
+  /** The stamp takes precedence over the history file, which is outside the data directory and may outlive it. */
   async #read(): Promise<DataReport> {
     const { place, recordFile } = this.#parts;
     const stored = await storedData(place.folder);
@@ -133,7 +135,10 @@ export class AgentServer implements MemberServer {
     this.#parts.child.corruption = undefined;
   }
 
-  /** A server could not work on the data. @param exit why, as `diagnose` says it */
+  /**
+   * Records that a server failed on this data.
+   * @param exit the reason, from `diagnose`
+   */
   noteFailure(exit: string): void {
     this.obstacle = exit.includes(CANNOT_TAKE_BACK) ? exit : undefined;
     if (this.obstacle !== undefined || !blamesData(exit)) return;
@@ -157,7 +162,7 @@ export class AgentServer implements MemberServer {
     if ((await readIfThere(this.#boot)) !== bootId()) await writeFileSafely(this.#boot, bootId());
   }
 
-  /** Members that replicate in another way must not take this for data of theirs. */
+  /** Marks the data as Galera's, so that a replication member does not mistake it for its own. */
   async noteGalera(): Promise<void> {
     await writeFileSafely(this.#history, GALERA);
   }
@@ -170,14 +175,14 @@ export class AgentServer implements MemberServer {
   async start(as: Start['as'], life: string): Promise<void> {
     const { supervisor, child, onStart, onStarted } = this.#parts;
     const { folder } = this.#parts.place;
-    // A replica has only what a primary has sent, and discarding the end of that could drop acknowledged writes.
+    // A replica has only what a primary sent it, so truncating its binary log could drop acknowledged writes.
     const wasReplica = (await relayLogs(folder)).length > 0;
     const start = {
       as: wasReplica ? 'primary' : as,
       life,
       isEncrypted: await this.#placeCertificate(),
     } as const;
-    // A clean shutdown removes the pid file, and has written the relay log to the disk.
+    // A clean shutdown removes the pid file and flushes the relay log to disk.
     if (!wasReplica || !existsSync(join(serverPaths(folder).data, 'mariadbd.pid')))
       await rm(this.#boot, { force: true });
     onStart(start);
@@ -216,7 +221,11 @@ export class AgentServer implements MemberServer {
     this.#damage = await brokenTable(session, () => performance.now()).finally(() => session.close());
   }
 
-  /** Beside the data, in which the server stands: so it finds it also once all have been moved. @returns whether there is one */
+  /**
+   * Writes the certificate beside the data directory. The server opens it by a relative path, which keeps working if
+   * the folder is moved.
+   * @returns whether there is a certificate
+   */
   async #placeCertificate(): Promise<boolean> {
     const certificate = await this.#parts.certificate();
     if (certificate === undefined) return false;
@@ -225,7 +234,7 @@ export class AgentServer implements MemberServer {
     return true;
   }
 
-  /** The running server works with another certificate from now on, if there is another one. */
+  /** Makes the running server reload the certificate if it has changed. */
   async followCertificate(): Promise<void> {
     const { certificate, admin } = this.#parts;
     const before = this.#certificate;
@@ -234,13 +243,13 @@ export class AgentServer implements MemberServer {
       const session = await this.connect(await admin(), CONNECT_TIMEOUT);
       await session.run('FLUSH LOCAL SSL').finally(() => session.close());
     } catch (error) {
-      // It is tried again.
+      // Restoring the old value makes the next call retry.
       this.#certificate = before;
       throw error;
     }
   }
 
-  /** Stops the server cleanly, or kills it if that takes too long. */
+  /** Shuts the server down cleanly, or kills it if that takes too long. */
   shutDown(): Promise<void> {
     return this.#parts.supervisor.stop(SHUTDOWN_TIMEOUT, this.#parts.signal);
   }
@@ -257,7 +266,7 @@ export class AgentServer implements MemberServer {
     const { place, socketPath, admin } = this.#parts;
     await replayRelayLog(server, { ...place, socketPath, admin: await admin() });
     const before = await readIfThere(this.#boot);
-    // MariaDB acknowledges a write before its relay log is synced, so the end of that log lives only as long as the kernel.
+    // MariaDB acknowledges a write before it syncs the relay log, so the tail of that log is lost if the host crashes.
     if (before !== undefined && before !== bootId())
       throw new OperationError('its host has gone down since, so the end of its relay log may be missing');
     await this.#noteBoot();
@@ -275,7 +284,7 @@ export class AgentServer implements MemberServer {
     await writeFile(this.#copied, position, { mode: 0o600 });
   }
 
-  /** A copy has the writes up to a position that its server does not know of. */
+  /** Sets the replication position of a fresh clone, which its server does not know. */
   async #beginWhereCopied(session: ServerSession): Promise<void> {
     const position = await readFile(this.#copied, 'utf8').catch(() => undefined);
     if (position === undefined) return;
@@ -287,7 +296,7 @@ export class AgentServer implements MemberServer {
     return historyFile(this.#parts.place.folder);
   }
 
-  /** Names the boot of the host in which the relay log was last known to be complete. */
+  /** The file with the host's boot id from when the relay log was last known to be complete. */
   get #boot(): string {
     return join(this.#parts.place.folder, 'relay-boot-id');
   }

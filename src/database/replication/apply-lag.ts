@@ -1,9 +1,9 @@
 /**
- * For how long a replica has had a transaction that it has not applied yet. MariaDB's `Seconds_Behind_Master` stays at 0 while a parallel
- * worker is busy with one long transaction, which is when the lag matters most. Pure.
+ * Measures how long a replica has held a transaction without applying it. MariaDB's `Seconds_Behind_Master` stays at 0
+ * while a parallel worker is busy with one long transaction, which is when the lag matters most. Pure.
  */
 
-/** One sample in this time is precise enough; ms. */
+/** The minimum interval between samples, in ms. */
 const RESOLUTION = 500;
 
 export class ApplyLag {

@@ -1,4 +1,7 @@
-/** When a member's data is replaced by a clone, and from whom. A clone never replaces acknowledged writes that the primary lacks. */
+/**
+ * The role that decides when a member is re-cloned, and from which donor. A clone never replaces acknowledged writes
+ * that the primary lacks.
+ */
 import { FORKED } from './branches.ts';
 import { sequenceOf, writerOf } from './gtid.ts';
 import type { Lease } from './lease.ts';
@@ -6,18 +9,18 @@ import type { MemberAddress, MemberParts, MemberState, Running } from './member-
 import { appliedPosition } from './member-server.ts';
 import { isUnshared } from './unshared.ts';
 
-/** A failure this soon after a clone shows that cloning does not fix it; ms. */
+/** A failure within this many ms of a clone shows that cloning does not fix it. */
 const FRESH = 600_000;
-/** How long such a member waits before it tries another clone; ms. */
+/** How long such a member waits before it clones again, in ms. */
 const RETRY = 3_600_000;
 
-/** How a replica's divergence begins when its upstream no longer has the binary logs that it needs. */
+/** The prefix of a replica's error when its upstream has purged the binary logs that it needs. */
 const PURGED = 'error 1236';
 
 /** Whether the primary has a replica's last transaction, and who wrote it if not: the replica itself, or a primary. */
 type Standing = 'behind' | 'errant' | 'acknowledged';
 
-/** The last clone, and the failure that it was to fix. */
+/** The last clone, and the failure that it was meant to fix. */
 interface Cloned {
   readonly failure: string;
   readonly epoch: number;
@@ -46,8 +49,9 @@ export class CloneDuty {
   }
 
   /**
+   * Decides whether to re-clone now.
    * @param cause why the data cannot be used
-   * @param running its server, if it has one
+   * @param running the member's server, if it is running
    */
   async isDue(cause: string, lease: Lease, running?: Running): Promise<boolean> {
     const { others, ask, server } = this.#parts;
@@ -65,10 +69,10 @@ export class CloneDuty {
     );
   }
 
-  /** The data belongs to this database. */
+  /** Decides for data that belongs to this database. */
   async #mayReplace(cause: string, lease: Lease, standing: Standing | undefined): Promise<boolean> {
     if (standing === 'acknowledged') return this.#dispute(lease);
-    // Errant transactions are new each time.
+    // Errant transactions are different each time, so they never count as a repeated failure.
     const failure = standing === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
     if (this.#isInVain(failure, lease)) return this.#refuse(cause, lease);
     this.#parts.log(`its data is not that of the others any more (${cause}): it is copied anew`);
@@ -76,7 +80,10 @@ export class CloneDuty {
     return true;
   }
 
-  /** A replica applies only what a primary has sent, and acknowledges it. So the primary must have all but what it wrote itself. */
+  /**
+   * Compares this replica with the primary. A replica applies and acknowledges only what a primary sent, so the primary
+   * must have everything except the replica's own errant writes.
+   */
   async #compare(
     { session }: Running,
     primary: MemberAddress,
@@ -92,7 +99,7 @@ export class CloneDuty {
     return writerOf(own) === serverId ? 'errant' : 'acknowledged';
   }
 
-  /** Takes the lease from the primary, so that all members stop and ask. */
+  /** Revokes the primary's lease, so that all members stop and wait for the operator. */
   async #dispute(lease: Lease): Promise<false> {
     const { keeper, log } = this.#parts;
     const stop = { primary: null, state: 'released', standby: null, wanted: null, disputed: true } as const;
@@ -121,7 +128,10 @@ export class CloneDuty {
     return false;
   }
 
-  /** No server may be running. The standby is the better donor: it spares the primary, and it keeps running through a failover. */
+  /**
+   * Clones a donor. The server must not be running. The standby is the preferred donor, because that spares the primary
+   * and the standby keeps running through a failover.
+   */
   async clone(): Promise<void> {
     const { keeper, others, server, log, clock } = this.#parts;
     const { primary, standby, history = null } = keeper.lease ?? {};

@@ -1,4 +1,6 @@
-/** Copies a member's data while its server goes on: one side sends what mariadb-backup makes, the other one takes it over. */
+/**
+ * Clones a running server. The donor streams the output of mariadb-backup, and the recipient unpacks and prepares it.
+ */
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,11 +18,11 @@ import { startTool, withLogin, type ToolPlace } from './tool.ts';
 export interface CopyPlace extends ToolPlace {
   /** The server's own folder. */
   readonly folder: string;
-  /** Asks another member's agent for its data. */
+  /** Requests the stream from the donor's agent. */
   readonly requestCopy: (member: MemberAddress, signal: AbortSignal) => Promise<Readable>;
 }
 
-/** Where mariadb-backup writes up to which transaction the copy goes; its name differs by release. */
+/** The file in which mariadb-backup records the clone's position. Its name depends on the release. */
 const INFO_FILES = ['mariadb_backup_binlog_info', 'xtrabackup_binlog_info'];
 
 interface CopySource extends Pick<CopyGiver, 'hasStandby'> {
@@ -29,7 +31,7 @@ interface CopySource extends Pick<CopyGiver, 'hasStandby'> {
   readonly admin: Account;
 }
 
-/** The data of the running server as a stream of files. */
+/** Streams a backup of the running server to `send`. */
 export async function sendCopy(
   server: ServerSession,
   { place, socketPath, admin, hasStandby }: CopySource,
@@ -49,7 +51,7 @@ export async function sendCopy(
       ];
       const { child, done } = startTool(args, place, signal);
       if (child.stdout === null) throw new OperationError('mariadb-backup has no output');
-      // Without a connection the copy fails, too.
+      // If the connection is lost, the backup fails too and reports the error.
       const freeing = freeCopy(server, { admin: admin.user, hasStandby }, over.signal).catch(() => undefined);
       await Promise.all([send(child.stdout), done]);
       over.abort();
@@ -62,13 +64,13 @@ export async function sendCopy(
 }
 
 export interface Cloning<T> {
-  /** Inspects the clone before it takes the place of the data. */
+  /** Inspects the clone before it replaces the data. */
   readonly look: (folder: string) => Promise<T>;
   /** The donor is known to have every transaction of the former data. */
   readonly isRedundant: boolean;
 }
 
-/** Makes a clone this member's data. */
+/** Receives a clone and installs it as this member's data. */
 export async function receiveCopy<T>(
   member: MemberAddress,
   place: CopyPlace,
@@ -84,7 +86,7 @@ export async function receiveCopy<T>(
     const { child, done } = startTool(['mbstream', '-x', '-C', unfinished], place, signal);
     if (child.stdin === null) throw new OperationError('mbstream has no input');
     await Promise.all([pipeline(stream, child.stdin), done]).catch(async (error: unknown) => {
-      // Otherwise it would still write into the folder while that is removed.
+      // Otherwise mbstream would still be writing to the folder while it is removed.
       child.kill('SIGKILL');
       await done.catch(() => undefined);
       throw error;
@@ -99,7 +101,10 @@ export async function receiveCopy<T>(
   }
 }
 
-/** The former data moves to `data.replaced`, then to `data.replaced-2` and so on. None of these is ever overwritten. */
+/**
+ * Moves the former data to `data.replaced`, or to `data.replaced-2` and so on, and never overwrites one. Redundant data
+ * is kept only in the first.
+ */
 async function keepReplaced(data: string, isRedundant: boolean): Promise<void> {
   if (!existsSync(data)) return;
   let kept = `${data}.replaced`;
@@ -108,7 +113,7 @@ async function keepReplaced(data: string, isRedundant: boolean): Promise<void> {
   if (isRedundant && kept !== `${data}.replaced`) await rm(kept, { recursive: true });
 }
 
-/** The GTID up to which a copy has the writes. */
+/** Returns the GTID position of a clone. */
 export async function copiedPosition(folder: string): Promise<string> {
   for (const name of INFO_FILES) {
     const text = await readFile(join(folder, name), 'utf8').catch(() => undefined);

@@ -1,4 +1,7 @@
-/** What a member does while nobody serves as the primary: it collects everybody's report and follows the verdict of `elect`. */
+/**
+ * The role of a member while there is no primary. It collects all members' data reports and follows the result of
+ * `elect`.
+ */
 import { randomUUID } from 'node:crypto';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
 import type { Reported } from '../recovery/data-report.ts';
@@ -7,17 +10,17 @@ import { nextEpoch } from '../recovery/first-start.ts';
 import { claimOf, type Lease, type LeaseChange } from './lease.ts';
 import type { MemberParts, MemberState } from './member-parts.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
-  /** Between two elections. */
+  /** The interval between elections. */
   poll: 100,
-  /** How long a running standby has to take over, and members that are not needed have to respond. */
+  /** How long a running standby gets to take over, and how long members that are not required get to respond. */
   grace: 4_000,
-  /** The same after a switchover, since the former primary loses nothing by waiting. */
+  /** The grace period after a switchover. It is longer because the former primary loses nothing by waiting. */
   switchover: 15_000,
 } as const;
 
-/** This member is to become the primary. */
+/** The result for a member that has won the election. */
 export interface Won {
   /** Its data begins a new history. */
   readonly isNew: boolean;
@@ -41,12 +44,12 @@ export class ElectionDuty {
     return this.#parts.keeper.lease?.blocked === null ? undefined : this.#notice.text;
   }
 
-  /** There is a primary. */
+  /** Called when there is a primary. */
   rest(): void {
     this.#notice.clear();
   }
 
-  /** Whether the lease's primary is another member, which confirms that it serves. */
+  /** Returns whether the lease names another member, and that member confirms that it is the primary. */
   async isLed({ state, primary }: Lease): Promise<boolean> {
     const { others, ask } = this.#parts;
     const leader = others.find(({ id }) => id === primary);
@@ -55,7 +58,10 @@ export class ElectionDuty {
     return isLed;
   }
 
-  /** @param hasSwitchedOver this member was the primary and has released the lease with its server running */
+  /**
+   * Runs one election.
+   * @param hasSwitchedOver this member was the primary and released the lease with its server still running
+   */
   async hold(lease: Lease, hasSwitchedOver: boolean): Promise<Won | undefined> {
     const { order, self, keeper, clock } = this.#parts;
     if (clock() - this.#heldAt < keeper.relax(TIMING.poll)) return undefined;
@@ -78,14 +84,14 @@ export class ElectionDuty {
     const { id } = this.#parts.self;
     const epoch = nextEpoch(lease, members);
     const history = members.find((member) => member.id === id)?.data?.history ?? lease.history;
-    // A new history runs as a single server would, until another member has a clone of it.
+    // A new history runs without semi-synchronous replication until another member has cloned it.
     const data = isNew
       ? { history: randomUUID(), alone: true, position: null, branches: [] }
       : { history, alone: lease.alone && lease.primary === id };
     return { isNew, epoch, claim: { ...claimOf(id, epoch), ...data } };
   }
 
-  /** The tests replace this to show that their checks catch a member that believes its own volume. */
+  /** Tests override this to show that their checks catch a member that trusts its own volume. */
   verdictOn(lease: Lease, members: readonly Reported[]): Verdict {
     return elect(lease, members);
   }
@@ -96,7 +102,10 @@ export class ElectionDuty {
     if (this.#notice.text !== undefined && this.#notice.text !== before) this.#parts.log(this.#notice.text);
   }
 
-  /** A running standby goes first. Members that are not needed still get a moment, since they would notice a rolled-back lease. */
+  /**
+   * A running standby goes first. Members that are not required still get a moment to respond, since they would reveal
+   * a rolled-back lease.
+   */
   #isTime(lease: Lease, states: readonly (MemberState | undefined)[], hasSwitchedOver: boolean): boolean {
     const { keeper } = this.#parts;
     const grace = keeper.stretch(hasSwitchedOver ? TIMING.switchover : TIMING.grace);

@@ -1,6 +1,6 @@
 /**
- * A lease for members that share a folder. Each version is a file of its own that exists once, so two writers of the same
- * version can't both succeed, however they are killed; the highest one counts.
+ * A lease store for members that share a folder. Each version is a separate file that can be created only once, so two
+ * writers of the same version cannot both succeed, even if they are killed. The highest version is the current lease.
  */
 import { watch } from 'node:fs';
 import { link, mkdir, open, readdir, readFile, rm } from 'node:fs/promises';
@@ -9,16 +9,16 @@ import { errorCode } from '../../base/errors.ts';
 import { NO_LEASE, parseLease, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
 
-/** Versions that are kept behind the last: whoever reads one of them just now finds it. */
+/** The number of old versions that are kept, so that a concurrent reader still finds its file. */
 const KEPT = 8;
-/** Without a word of the system it is looked again after this; ms. */
+/** The polling interval when the file system sends no event, in ms. */
 const LOOK_INTERVAL = 200;
 
 export class FileLeaseStore implements LeaseStore {
   readonly #folder: string;
   #names = 0;
 
-  /** @param folder made when it is missing; nothing else may be in it */
+  /** @param folder is created if it is missing, and must contain nothing else */
   constructor(folder: string) {
     this.#folder = folder;
   }
@@ -28,18 +28,19 @@ export class FileLeaseStore implements LeaseStore {
       const last = (await this.#versions()).at(-1);
       if (last === undefined) return NO_LEASE;
       const text = await readFile(this.#file(last), 'utf8').catch(() => undefined);
-      // Removed meanwhile: there are later ones.
+      // If the file was removed in the meantime, there is a later version.
       if (text !== undefined) return { ...parseLease(text), version: last };
     }
   }
 
   async change(before: Lease, change: LeaseChange): Promise<{ isDone: boolean; lease: Lease }> {
     const next: Lease = { ...before, version: before.version + 1, ...change };
-    // That a primary is at work means nothing after the machine has gone down.
+    // A renewal need not be synced, because it means nothing after the machine has crashed.
     const lasts = Object.keys(change).some((key) => key !== 'renewals');
     const isWritten = await this.#write(next, lasts);
     const lease = await this.read();
-    // Only a version that was removed long ago can be made once more behind others, which nobody sees.
+    // A very stale writer can recreate a version that was already removed. No reader sees that file, so the write does
+    // not count.
     const isDone = isWritten && lease.version <= next.version + KEPT;
     if (isDone) await this.#removeOld(next.version);
     return { isDone, lease: isDone ? next : lease };
@@ -69,7 +70,7 @@ export class FileLeaseStore implements LeaseStore {
       .sort((one, other) => one - other);
   }
 
-  /** False when there is such a version. One that is to last does so before anybody can go by it. */
+  /** Returns false if the version already exists. A durable version is synced before any reader can see it. */
   async #write(lease: Lease, lasts: boolean): Promise<boolean> {
     const own = join(this.#folder, `new-${process.pid}-${(this.#names += 1)}`);
     const file = await open(own, 'wx', 0o600);

@@ -1,24 +1,32 @@
 /**
- * Writes that wait for an acknowledgement hold a copy of the data up, and without this copy nobody may ever acknowledge them: their
- * connections are ended then. MariaDB commits in groups, of which one connection waits for all. When that one is ended, the others
- * are told that they are committed, though no replica has them. So they are ended before it.
+ * Prevents a deadlock on the donor. Writes that wait for a semi-synchronous acknowledgement block the clone, and
+ * without the clone no replica may ever acknowledge them, so their connections are killed.
+ *
+ * MariaDB commits in groups, in which one leader waits for all. If the leader is killed first, the followers are told
+ * that they committed although no replica has their writes. So the followers are killed before the leader.
  */
 import { sleep } from '../../base/sleep.ts';
 import { end } from './member-server.ts';
 import type { Row, ServerSession } from './server-session.ts';
 
 const LOOK_INTERVAL = 100;
-/** So many looks a standby has to acknowledge what is in the way. */
+/** The number of polls that a standby gets to acknowledge the blocking writes. */
 const PATIENCE = 10;
 
 export interface CopyGiver {
-  /** The account that makes the copy. */
+  /** The account that runs the backup. */
   readonly admin: string;
-  /** A standby either acknowledges or is dismissed. While it is named, it may take over without what is let through here. */
+  /**
+   * A standby either acknowledges or is dismissed. While the lease names one, no write may be released, because the
+   * standby could take over without it.
+   */
   readonly hasStandby: () => boolean;
 }
 
-/** Until the signal is aborted. @throws when the connection is lost */
+/**
+ * Runs until the signal is aborted.
+ * @throws if the connection is lost
+ */
 export async function freeCopy(
   server: ServerSession,
   { admin, hasStandby }: CopyGiver,
@@ -33,13 +41,17 @@ export async function freeCopy(
     heldUp = writes.length === 0 ? 0 : heldUp + 1;
     const copy = statements.filter(({ copies }) => copies === 1).map(({ id }) => Number(id));
     if (!hasStandby()) await end(server, writes);
-    // The copy's lock also keeps a dead standby from being dismissed. It is asked for again.
+    // The backup lock also prevents a dead standby from being dismissed, so the backup is killed. The recipient
+    // retries.
     else if (heldUp > PATIENCE) await end(server, copy);
     await sleep(LOOK_INTERVAL, signal);
   }
 }
 
-/** The connections to be ended, in their order. A statement in any state may be about to join a group, unless the copy keeps it out. Pure. */
+/**
+ * Returns the connections to kill, in order. A statement in any state may be about to join a commit group, unless it is
+ * waiting for the backup lock. Pure.
+ */
 export function inTheWay(statements: readonly Row[], admin: string): number[] {
   const waitingFor = (what: string): Row[] =>
     statements.filter(({ state }) => String(state).startsWith(`Waiting for ${what}`));

@@ -1,6 +1,6 @@
 /**
- * Rows that a primary writes again and again. An acknowledged one shows that the standby has everything before it, and is as
- * good as a renewal of the lease: so a store that can't be reached is no fault by itself.
+ * The primary writes heartbeat rows continuously. An acknowledged row proves that the standby has everything before it,
+ * and counts as a lease renewal. An unreachable lease store therefore causes no failover by itself.
  */
 import { sleep } from '../../base/sleep.ts';
 import { HEARTBEAT_TABLE } from '../accounts.ts';
@@ -8,17 +8,20 @@ import type { MemberParts } from './member-parts.ts';
 import type { ServerSession } from './server-session.ts';
 
 const INTERVAL = 200;
-/** How long a row may wait for its acknowledgement before it is given up, with its connection; ms. */
+/** How long a heartbeat may wait for its acknowledgement before its connection is closed, in ms. */
 const TIMEOUT = 1_000;
-/** Rows that are kept, and how often the others go. */
+/** The number of rows to keep, and the number of heartbeats between cleanups. */
 const KEPT = 100;
 const SWEEP_EVERY = 500;
 
-/** Each row is another one: an update of one row would wait for the lock of the last that nobody has acknowledged. */
+/** Each heartbeat inserts a new row, because an update would wait for the row lock of an unacknowledged heartbeat. */
 const BEAT = `INSERT INTO ${HEARTBEAT_TABLE} () VALUES ()`;
 const SWEEP = `DELETE FROM ${HEARTBEAT_TABLE} WHERE id < (SELECT MAX(id) - ${KEPT} FROM ${HEARTBEAT_TABLE})`;
 
-/** Writes them while `isOpen` and this member holds the lease; without a standby they would only wait. */
+/**
+ * Writes heartbeats while `isOpen` and this member holds the lease. It pauses without a standby, since they would only
+ * block.
+ */
 export async function beat(parts: MemberParts, isOpen: () => boolean, signal: AbortSignal): Promise<void> {
   const { keeper } = parts;
   const heart = new Heart(parts);
@@ -60,7 +63,10 @@ class Heart {
   }
 }
 
-/** One row beside those: it frees writes that wait since before the replica acknowledged anything. */
+/**
+ * Writes one extra heartbeat. Its acknowledgement releases writes that have been waiting since before the replica began
+ * to acknowledge.
+ */
 export async function nudge({ server, heartbeat, keeper }: MemberParts): Promise<void> {
   const session = await server.connect(heartbeat, keeper.stretch(TIMEOUT / 2)).catch(() => undefined);
   await session?.run(BEAT).catch(() => undefined);

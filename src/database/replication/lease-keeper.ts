@@ -1,6 +1,7 @@
 /**
- * What a member knows of the lease, and whether its server may serve as the primary. The lease expires by itself: it has to be
- * renewed, through the store or by the standby's acknowledgement of a write, before any other member may consider it expired.
+ * A member's view of the lease, which says whether its server may serve as the primary. The lease expires by itself.
+ * The primary must renew it, through the store or by the standby's acknowledgement of a write, before any other member
+ * may consider it expired.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { SeveralServers } from '../../app/several-servers.ts';
@@ -9,21 +10,26 @@ import { showsLife, topologyOf, type Lease, type LeaseChange } from './lease.ts'
 import type { LeaseStore } from './lease-store.ts';
 import { DEFAULT_TIMEOUT, factorFor, SchedulingDelay, timeoutsFor, type Timeouts } from './timeouts.ts';
 
-/** A primary stops serving after this share of the timeout without a renewal. The standby takes over only after all of it. */
+/**
+ * A primary fences itself after this fraction of the timeout without a renewal. The standby waits for the full timeout.
+ */
 const FENCE = 0.7;
 
-/** How long the store may take to respond; ms. */
+/** How long the store may take to respond, in ms. */
 const ANSWER_TIMEOUT = 500;
-/** Pause after a request that failed; ms. */
+/** The delay after a failed request, in ms. */
 const AGAIN = 50;
-/** Pause between two tries to change the lease; ms. */
+/** The delay between attempts to change the lease, in ms. */
 const INSIST = 5;
-/** How long the primary has to restore a lease that was lost, before the others declare it lost; ms. */
+/** How long the primary has to restore a lost lease before the others release it, in ms. */
 const RESTORE_TIMEOUT = 5_000;
-/** The period of the timer that measures the scheduling delay; ms. */
+/** The period of the timer that measures the scheduling delay, in ms. */
 const TICK = 100;
 
-/** Each primary has an epoch of its own. Without a standby here any may be named meanwhile. */
+/**
+ * The lease fields that a decision was based on. Each primary has its own epoch. If `standby` is omitted, it may change
+ * freely.
+ */
 export type LeaseBasis = Pick<Lease, 'epoch'> & Partial<Pick<Lease, 'standby'>>;
 
 function isBasis({ epoch, standby }: LeaseBasis, lease: Lease): boolean {
@@ -33,11 +39,11 @@ function isBasis({ epoch, standby }: LeaseBasis, lease: Lease): boolean {
 export interface KeeperParts {
   readonly self: string;
   readonly store: LeaseStore;
-  /** Monotonic; ms. */
+  /** A monotonic clock, in ms. */
   readonly clock: () => number;
-  /** `database.failoverTimeout`; ms. */
+  /** `database.failoverTimeout`, in ms. */
   readonly baseTimeout: number;
-  /** Of the member that has this keeper. */
+  /** The topology that this keeper's member runs. */
   readonly topology: SeveralServers;
 }
 
@@ -50,7 +56,7 @@ export class LeaseKeeper {
   #validUntil = 0;
   /** A write without a response. It may still take effect, as long as the store has this version. */
   #unanswered: { readonly version: number; readonly change: LeaseChange } | undefined;
-  /** Since when the store has had an older lease than this member knows. */
+  /** When the store first returned an older lease than this member knows. */
   #lostSince: number | undefined;
   readonly #waiting = new Set<() => void>();
 
@@ -59,13 +65,16 @@ export class LeaseKeeper {
     this.#aliveAt = parts.clock();
   }
 
-  /** As last heard; undefined before the first answer of the store, and while it is that of another topology. */
+  /**
+   * The last known lease. It is undefined before the store's first response, and while the lease names another
+   * topology.
+   */
   get lease(): Lease | undefined {
     const { topology = this.#parts.topology } = this;
     return topology === this.#parts.topology ? this.#lease : undefined;
   }
 
-  /** Resolves when there is another version of the lease, or after so many ms. */
+  /** Resolves when the lease changes, or after `within` ms. */
   async nextChange(within: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, within);
@@ -75,17 +84,17 @@ export class LeaseKeeper {
     this.#waiting.delete(resolve);
   }
 
-  /** How the servers copy each other now, as far as anybody has said it. */
+  /** The active topology according to the lease, if it names one. */
   get topology(): SeveralServers | undefined {
     return (this.#lease && topologyOf(this.#lease)) ?? undefined;
   }
 
-  /** Whether a member is named that acknowledges what is written, or may be by a write without a response. */
+  /** Whether the lease names a standby, or may name one because of a write that got no response. */
   get hasStandby(): boolean {
     return (this.lease?.standby ?? this.#unanswered?.change.standby ?? null) !== null;
   }
 
-  /** Whether this member may have become the primary, by a write without a response. */
+  /** Whether this member may have become the primary through a write that got no response. */
   get mayHaveClaimed(): boolean {
     return this.#unanswered?.change.primary === this.#parts.self;
   }
@@ -95,32 +104,35 @@ export class LeaseKeeper {
     return this.#held;
   }
 
-  /** For how long it may serve without another renewal; ms, less than 0 afterwards. */
+  /** How many ms the primary may still serve without a renewal. It is negative once the lease has expired. */
   get validFor(): number {
     return this.#validUntil - this.#parts.clock();
   }
 
-  /** For how long a renewal is valid; ms. */
+  /** How long a renewal is valid, in ms. */
   get term(): number {
     return FENCE * (this.#lease?.timeouts?.current ?? this.#parts.baseTimeout);
   }
 
-  /** For how long nothing was heard of the primary; ms. */
+  /** The time since the primary's last sign of life, in ms. */
   get silentFor(): number {
     return this.#parts.clock() - this.#aliveAt;
   }
 
-  /** After which silence this member considers the primary dead. To wait longer than the lease says is always safe; ms. */
+  /**
+   * After how many ms without a sign of life this member considers the primary dead. Waiting longer than the lease says
+   * is always safe.
+   */
   get timeout(): number {
     return Math.max(this.#lease?.timeouts?.current ?? 0, this.timeoutsAfter(0).current);
   }
 
-  /** The timeouts that fit this host now, after so many failovers in a row. */
+  /** Returns the timeouts for this host's current load and this many consecutive failovers. */
   timeoutsAfter(failovers: number): Timeouts {
     return timeoutsFor(this.#parts.baseTimeout, failovers, this.#delay.recent);
   }
 
-  /** The change by which a failover from an unresponsive primary is counted. */
+  /** Returns the lease change that counts a failover from an unresponsive primary. */
   backoff(): LeaseChange {
     return { timeouts: this.timeoutsAfter((this.#lease?.timeouts?.failovers ?? 0) + 1) };
   }
@@ -135,7 +147,7 @@ export class LeaseKeeper {
     return ms * Math.min(16, factorFor(this.#delay.recent, DEFAULT_TIMEOUT));
   }
 
-  /** Follows the store until the signal is aborted. */
+  /** Watches the store until the signal is aborted. */
   async follow(signal: AbortSignal): Promise<void> {
     const { store } = this.#parts;
     const measuring = this.#measureDelay(signal);
@@ -147,7 +159,7 @@ export class LeaseKeeper {
         if (known === this.#lease) await this.#compare(found, signal);
         await store.news(signal);
       } catch {
-        // The store is out of reach, so what was last heard stays and grows old.
+        // The store is unreachable, so the last known lease stays and ages.
         await sleep(AGAIN);
       }
     }
@@ -181,16 +193,17 @@ export class LeaseKeeper {
   }
 
   /**
-   * What was decided by an older lease is not done any more once there is another primary or standby. So a decision may take its time.
-   * @param basis the lease by which it was decided, or that part of it which matters
-   * @returns whether it was done; not when somebody else has changed the lease just now, or the store is out of reach
+   * Changes the lease, unless the primary or the standby has changed since `basis`. This makes it safe for a decision
+   * to take a long time.
+   * @param basis the lease that the decision was based on, or the relevant part of it
+   * @returns false if another member changed the lease first, or the store is unreachable
    */
   async change(change: LeaseChange, basis: LeaseBasis): Promise<boolean> {
     const before = this.lease;
     if (before === undefined || !isBasis(basis, before)) return false;
-    // What is renewed counts from before it was asked for.
+    // A renewal counts from before the request was sent.
     const asked = this.#parts.clock();
-    // Until the response is there the store may have it already.
+    // The store may apply the change before the response arrives.
     const pending = { version: before.version, change: { ...this.#unanswered?.change, ...change } };
     if (change.standby !== undefined) this.#unanswered = pending;
     try {
@@ -208,7 +221,10 @@ export class LeaseKeeper {
     }
   }
 
-  /** Tries until it is done. @returns false when it can't be any more: another epoch has begun, or the server has ended */
+  /**
+   * Retries a change until it succeeds.
+   * @returns false if a new epoch has begun or the server has exited
+   */
   async insist(change: LeaseChange, { epoch }: Pick<Lease, 'epoch'>): Promise<boolean> {
     const held = this.#held;
     while (this.#held === held && this.#lease?.epoch === epoch) {
@@ -218,18 +234,18 @@ export class LeaseKeeper {
     return false;
   }
 
-  /** The standby has acknowledged a write that was begun at `since`, in the epoch that was held then. */
+  /** Renews the lease, because the standby acknowledged a write that began at `since` in `epoch`. */
   acknowledged(epoch: number, since: number): void {
     if (this.#held === epoch && this.hasStandby)
       this.#validUntil = Math.max(this.#validUntil, since + this.term);
   }
 
-  /** Another sign that the primary is at work. */
+  /** Records a sign of life from the primary. */
   heardOfPrimary(at: number): void {
     this.#aliveAt = Math.max(this.#aliveAt, at);
   }
 
-  /** The server has ended, or is about to. */
+  /** Gives up the lease locally, because the server has exited or is about to. */
   letGo(): void {
     this.#held = undefined;
   }

@@ -1,23 +1,28 @@
 import type { Lease, LeaseChange } from './lease.ts';
 
-/** Keeps the lease for all members. Every call rejects while it can't be reached. */
+/** Stores the lease for all members. Every call rejects while the store is unreachable. */
 export interface LeaseStore {
   read(signal: AbortSignal): Promise<Lease>;
-  /** Writes only if nobody has written since `before`. @returns the lease as it is then, and whether this call made it so */
+  /**
+   * Compare-and-swap: writes only if the lease is still `before`.
+   * @returns the resulting lease, and whether this call wrote it
+   */
   change(
     before: Lease,
     change: LeaseChange,
     signal: AbortSignal,
   ): Promise<{ readonly isDone: boolean; readonly lease: Lease }>;
-  /** Resolves when the lease may have changed, after a while in any case. */
+  /** Resolves when the lease may have changed, and at the latest after a short time. */
   news(signal: AbortSignal): Promise<void>;
 }
 
-/** Where the members of a database meet. */
+/** What the members of a database share: the lease store, and a way to discover each other. */
 export interface Meeting {
   readonly store: LeaseStore;
-  /** Where a member is now, where that changes; undefined until it has told it. */
+  /**
+   * Returns a member's current address, or undefined until it has published one. It is set only where addresses change.
+   */
   readonly addressOf?: (id: string) => string | undefined;
-  /** Whether it is there and has not the certificate that the members share. */
+  /** Returns whether a member is running without the shared certificate. */
   readonly lacksCertificate?: (id: string) => boolean;
 }

@@ -1,26 +1,26 @@
 /**
- * Whether the servers of a database may become what the file wants. The lease says which of them has everything that was
- * acknowledged, and outlives the App as the data does. Pure.
+ * Decides whether a database's servers may be changed to the desired set. The lease says which server has every
+ * acknowledged write, and like the data it outlives the App. Pure.
  */
 import type { Lease } from './lease.ts';
 
 export interface LeaseFacts {
-  /** The servers that are wanted, in their order; one for a single server. */
+  /** The desired servers, in order. A single server has one entry. */
   readonly wanted: readonly string[];
-  /** What there is now: servers that know each other, one that works alone, or none. */
+  /** What is running now: members of a multi-server database, a single server, or nothing. */
   readonly running: 'members' | 'alone' | 'none';
-  /** Servers that are there, those that are ending among them, and how many there are to be as it is now. */
+  /** The servers that exist, including terminating ones, and the current replica count of the workload. */
   readonly present: readonly string[];
   readonly replicas: number;
   readonly lease: Lease | undefined;
 }
 
 export interface LeaseVerdict {
-  /** It is of earlier days, and has to go first: a server that has worked alone since has more than it knows of. */
+  /** The lease is stale and must be deleted first, because a single server has writes that it does not cover. */
   readonly isOutdated: boolean;
-  /** Why the servers stay as they are, and what to do. */
+  /** Why the servers cannot be changed yet, and what to do. */
   readonly problem?: string;
-  /** The server that has to take the writes before anything else changes. */
+  /** The server to switch over to before anything else changes. */
   readonly successor?: string;
 }
 
@@ -39,13 +39,16 @@ export function leaseVerdict(facts: LeaseFacts): LeaseVerdict {
   return fewerServers(wanted[0] ?? '', primary, facts, lease);
 }
 
-/** The primary is to go, or to go on alone. While the members are blocked, a request in the lease would count as the operator's choice. */
+/**
+ * Handles a primary that is being removed or becomes a single server. While the members are blocked, a switchover
+ * request would count as the operator's choice.
+ */
 function fewerServers(first: string, primary: string, facts: LeaseFacts, lease: Lease): LeaseVerdict {
   if (lease.blocked !== null) return held(lease.blocked);
   return primary === first ? goesAlone(first, facts, lease) : followed(first, primary, facts, lease);
 }
 
-/** Whoever takes the writes is to go. */
+/** Handles a primary that is being removed. */
 function followed(
   first: string,
   primary: string,
@@ -61,7 +64,9 @@ function followed(
   return wanted === null ? { ...verdict, successor: first } : verdict;
 }
 
-/** All others end first, so that nobody else can take writes any more. */
+/**
+ * Handles a primary that becomes a single server. All other members stop first, so that none of them can be promoted.
+ */
 function goesAlone(
   first: string,
   { running, present, replicas }: LeaseFacts,

@@ -1,63 +1,74 @@
 /**
- * Which server of a replicated database may take writes, and which one may follow it. Kept by a store that compares before it
- * writes and knows no time; how long nothing has changed each member measures by its own clock. Pure.
+ * The lease says which server may accept writes and which one may replace it. Its store offers compare-and-swap and has
+ * no notion of time, so each member measures expiry with its own clock. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Timeouts } from './timeouts.ts';
 
-/** Where the writes of an elected primary begin: see branches.ts. */
+/** The point at which an elected primary's writes begin. See branches.ts. */
 export interface Branch {
-  /** The sequence number of the last transaction before them. */
+  /** The sequence number of the last transaction before the branch. */
   readonly after: number;
   readonly marker: number;
 }
 
 export interface Lease {
-  /** Counted by the store. */
+  /** Incremented by the store at each write. */
   readonly version: number;
-  /** Rises with each primary. */
+  /** Increases with each new primary. */
   readonly epoch: number;
-  /** A member's id; null before the first. */
+  /** The primary's member id. It is null before the first primary. */
   readonly primary: string | null;
   /**
-   * `promoting`: the primary does not take writes yet. `released`: it takes none any more, and the standby may follow at once.
+   * While `promoting`, the primary does not accept writes yet. Once `released`, it has stopped, and the standby may
+   * take over at once.
    */
   readonly state: 'promoting' | 'active' | 'released';
-  /** Counted up by a primary that no other member has acknowledged anything lately. */
+  /** The primary increments this to renew the lease when no acknowledgement has renewed it recently. */
   readonly renewals: number;
   /**
-   * The only member that has every acknowledged write, and so may be promoted; `life` is the start of its server, since a later
-   * one may have lost some. Null: nobody may, and the primary takes writes when any other member has them.
+   * The only replica that has every acknowledged write, and so may be promoted. `life` is its server's run id, since a
+   * restart may lose received writes. If it is null, no replica may be promoted, and any replica may acknowledge
+   * writes.
    */
   readonly standby: { readonly id: string; readonly life: string } | null;
-  /** Which member is to become the primary, if that was asked for. */
+  /** The target of a requested switchover. */
   readonly wanted: string | null;
-  /** Of what the data is a copy: each database that begins has another one. Null: of an earlier version, which did not tell. */
+  /**
+   * The id of the database that the data belongs to. Each new database gets a new one. It is null in a lease from an
+   * older release.
+   */
   readonly history: string | null;
-  /** No replica acknowledges, and writes are made at the primary alone, as the file wants. */
+  /**
+   * The primary accepts writes without semi-synchronous acknowledgement, because no replica is available and the app's
+   * settings allow it.
+   */
   readonly alone: boolean;
-  /** How far the acknowledged writes go at least: a GTID, or `UUID:SEQNO` on Galera. Null: no primary has recorded it yet. */
+  /**
+   * A lower bound for the acknowledged writes: a GTID, or `UUID:SEQNO` on Galera. It is null until a primary records
+   * it.
+   */
   readonly position: string | null;
-  /** How the servers copy each other now; null: nobody has said it, see `topologyOf`. */
+  /** The active topology, or null if none was recorded. See `topologyOf`. */
   readonly topology: SeveralServers | null;
   /** Why the members cannot choose a primary, and what to do. While it is set, `wanted` is the operator's choice of the data. */
   readonly blocked: string | null;
-  /** A replica has acknowledged writes that the primary lacks, so only the operator may choose the next one. */
+  /** A replica has acknowledged writes that the primary lacks, so only the operator may choose the next primary. */
   readonly disputed: boolean;
-  /** Of the last elections in this history, on replication. */
+  /** On replication, the branches of the most recent elections in this history. */
   readonly branches: readonly Branch[];
   readonly timeouts: Timeouts | null;
-  /** By how many seconds the standby is behind with applying what it has received. */
+  /** The standby's apply lag, in seconds. */
   readonly lag: number;
-  /** What the last requested switchover waits for, or why it was given up. */
+  /** What the last requested switchover is waiting for, or why it was abandoned. */
   readonly obstacle: string | null;
   /** On Galera: `idle` when nothing is being written beyond `position`, and `final` when the writer has stopped there cleanly. */
   readonly activity: 'busy' | 'idle' | 'final';
 }
 
-/** As stores keep it. */
+/** The stored form of the lease. */
 const leaseSchema: z.ZodType<Lease> = z.object({
   version: z.int(),
   epoch: z.int(),
@@ -79,7 +90,7 @@ const leaseSchema: z.ZodType<Lease> = z.object({
   activity: z.enum(['busy', 'idle', 'final']).default('busy'),
 });
 
-/** Only the restore of a lost lease names a version. Otherwise the store counts it up. */
+/** Only the restore of a lost lease sets `version`. Otherwise the store increments it. */
 export type LeaseChange = Partial<Lease>;
 
 /** A corrupt lease proves nothing, so it counts as a lost one. */
@@ -91,7 +102,7 @@ export function parseLease(text: string): Lease {
   }
 }
 
-/** Before there was any. */
+/** The blank lease, before any was written. */
 export const NO_LEASE: Lease = {
   version: 0,
   epoch: 0,
@@ -113,7 +124,7 @@ export const NO_LEASE: Lease = {
   activity: 'busy',
 };
 
-/** The change by which a member becomes the primary. */
+/** Returns the change that makes a member the primary. */
 export function claimOf(primary: string, epoch: number): LeaseChange {
   const cleared = {
     standby: null,
@@ -127,19 +138,22 @@ export function claimOf(primary: string, epoch: number): LeaseChange {
   return { primary, epoch, state: 'promoting', ...cleared };
 }
 
-/** Whether the primary is about to begin a new history, and has not taken a write in it yet. */
+/** Returns whether the primary is about to begin a new history and has not accepted a write in it yet. */
 export function isOpening({ state, position, alone }: Lease): boolean {
   return state === 'promoting' && position === null && alone;
 }
 
-/** How the servers copy each other; null before the first primary. Earlier versions did not tell: then a position says it. */
+/**
+ * Returns the active topology, or null before the first primary. Older releases did not record it, and wrote a position
+ * only on Galera.
+ */
 export function topologyOf({ topology, primary, position }: Lease): SeveralServers | null {
   if (topology !== null) return topology;
   if (position !== null) return 'galera';
   return primary === null ? null : 'replication';
 }
 
-/** Whether anything happened between the two that shows that the primary is at work. */
+/** Returns whether the difference between two leases is a sign of life from the primary. */
 export function showsLife(before: Lease, after: Lease): boolean {
   return !isDeepStrictEqual(signsOfLife(before), signsOfLife(after));
 }
@@ -148,12 +162,15 @@ function signsOfLife({ primary, epoch, renewals, state, standby, position, timeo
   return [primary, epoch, renewals, state, standby, position, timeouts];
 }
 
-/** Whether the server with this run id is the standby. */
+/** Returns whether the server with this run id is the standby. */
 export function isStandby({ standby }: Lease, life: string): boolean {
   return standby?.life === life;
 }
 
-/** Where a member gets its writes from: the standby from the primary, everybody else from the standby, which alone acknowledges. */
+/**
+ * Returns the member that `id` replicates from. The standby follows the primary and all others follow the standby, so
+ * only the standby acknowledges writes.
+ */
 export function upstreamOf({ primary, standby }: Lease, id: string): string | null {
   return standby === null || standby.id === id ? primary : standby.id;
 }

@@ -1,4 +1,7 @@
-/** What a member of a replicated database is given, and what its duties share. */
+/**
+ * The types that replication and Galera members share: addresses, reported state, and the interfaces of a member and
+ * its server.
+ */
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
 import type { DataReport } from '../recovery/data-report.ts';
@@ -8,143 +11,162 @@ import type { ServerSession } from './server-session.ts';
 export interface MemberAddress {
   readonly id: string;
   readonly host: string;
-  /** Of its server. */
+  /** The port of its MariaDB server. */
   readonly port: number;
 }
 
-/** Where its server listens, as others know it. */
+/** Returns a key for a server's address, for comparing replication sources. */
 export function placeOf({ host, port }: Pick<MemberAddress, 'host' | 'port'>): string {
   return `${host} ${port}`;
 }
 
-/** How a replica reads the writes of another member. */
+/** The connection settings with which a replica replicates from another member. */
 export interface Upstream extends Account {
   readonly host: string;
   readonly port: number;
-  /** With the certificate that the members share; a server of an earlier version, which is about to be replaced, has none. */
+  /**
+   * Whether to use the members' shared certificate. A server of an older release, which is about to be replaced, has
+   * none.
+   */
   readonly isEncrypted: boolean;
 }
 
-/** What a member tells the others of its server. */
+/** The state that a member reports to the others. */
 export interface MemberState {
-  /** The start of its server; undefined while there is none. */
+  /** The run id of its server, or undefined while none is running. */
   readonly life?: string | undefined;
   readonly role: 'primary' | 'replica' | 'down';
-  /** Of a replica: where it reads from (`placeOf`), whether it receives and applies, and what it has received, as a GTID. */
+  /**
+   * For a replica: its upstream (see `placeOf`), whether its I/O and SQL threads run, and the last GTID that it
+   * received.
+   */
   readonly follows?: string | undefined;
   readonly receives?: boolean | undefined;
   readonly applies?: boolean | undefined;
   readonly received?: string | undefined;
-  /** Up to where it has the writes. */
+  /** The position of its last applied transaction. */
   readonly gtid?: string | undefined;
-  /** Seconds behind, as far as it knows. */
+  /** Its replication lag in seconds, as far as it knows. */
   readonly behind?: number | undefined;
-  /** What is wrong, for people. */
+  /** What is wrong, as a message for the user. */
   readonly problem?: string | undefined;
-  /** What works for now and needs a person's attention, a sentence each. */
+  /** Conditions that need attention but break nothing yet, one sentence each. */
   readonly warnings?: readonly string[] | undefined;
-  /** The machine that it runs on, where there are several. */
+  /** The Kubernetes node that it runs on. */
   readonly node?: string | undefined;
   /** A member of an earlier release does not report it. */
   readonly data?: DataReport | undefined;
-  /** Of a member of a Galera cluster. */
+  /** Set only for a Galera member. */
   readonly galera?: GaleraState | undefined;
-  /** How it copies the others now, and how it is to. */
+  /** Its active topology and its desired topology. */
   readonly topology?: SeveralServers;
   readonly wanted?: SeveralServers;
-  /** The ids of the members that it was told of at its start. */
+  /** The ids of the members that it was configured with at startup. */
   readonly knows?: readonly string[];
 }
 
 export interface GaleraState {
-  /** It has a server, which may still begin to work. */
+  /** Its server is running, but may still be starting. */
   readonly runs: boolean;
-  /** It works together with the majority of the servers, and has what they have. */
+  /** Whether it is ready in the primary component, and whether it is Synced. */
   readonly isPart: boolean;
   readonly isSynced: boolean;
-  /** How far its data goes, as `UUID:SEQNO`; null: it has none of a cluster, undefined: it does not know yet. */
+  /**
+   * Its position as `UUID:SEQNO`. Null means that the data belongs to no cluster, and undefined that it is not known
+   * yet.
+   */
   readonly position?: string | null | undefined;
-  /** The first write that it can still hand on by itself. */
+  /** The oldest write-set that it can serve by IST. */
   readonly keptFrom?: number | undefined;
-  /** It gets another one's data just now. */
+  /** It is currently cloning another member. */
   readonly copies?: boolean;
 }
 
-/** What looks after a member's server and decides with the others who takes writes. */
+/** Manages a member's server, and decides with the other members which one accepts writes. */
 export interface Tending {
-  /** Whether connections for writes belong here. */
+  /** Whether the proxies should route writes here. */
   readonly takesWrites: boolean;
-  /** Whether its data is proven, so that other members may clone it. */
+  /** Whether its data is verified, so that other members may clone it. */
   readonly mayDonate: boolean;
   state(): Promise<MemberState>;
   /** Called after `run`, when the server is about to be stopped cleanly. */
   prepareStop?(): Promise<void>;
-  /** Works until the signal is aborted; the server runs on then. */
+  /** Runs until the signal is aborted, and leaves the server running. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** The server of this member, whoever runs it. */
+/** This member's server, independent of how it is run. */
 export interface MemberServer {
   /**
-   * Resolves when it responds, read-only and with the accounts of the other members locked. As a replica it discards the transactions at
-   * the end of its binary log that nobody has acknowledged, and as a primary it keeps them. @param life by which the others know this start
+   * Starts the server read-only, with the replication accounts locked, and resolves when it responds. As a replica it
+   * truncates unacknowledged transactions from its binary log, and as a primary it keeps them.
+   * @param life the run id by which the other members know this start
    */
   start(as: 'primary' | 'replica', life: string): Promise<void>;
-  /** Resolves when the one that was started last has ended. */
+  /** Resolves when the most recently started server has exited. */
   readonly ended: Promise<void>;
   readonly isRunning: boolean;
-  /** At once, so that nothing it does afterwards counts. */
+  /** Kills the server at once, so that it can commit nothing more. */
   kill(): void;
   connect(account: Account, timeout: number): Promise<ServerSession>;
-  /** Adds what it had received and not applied when it ended. @throws when that is not whole */
+  /**
+   * Applies the relay log that was left when the server exited.
+   * @throws if that log is incomplete
+   */
   replay(server: ServerSession): Promise<void>;
-  /** What is known of its data without a running server. */
+  /** Reports what is known about the data without querying the server. */
   describe(): Promise<DataReport>;
   /** Why it cannot start as a replica although its data is intact. */
   readonly obstacle: string | undefined;
-  /** The corruption that was found so far does not count any more, because no other member has better data. */
+  /** Forgets the corruption found so far, because no other member has better data. */
   acceptDamage(): void;
-  /** Its disk is not full. */
+  /** Returns whether the disk has free space. */
   hasRoom(): Promise<boolean>;
   /** Stamps the data with the history that it belongs to from now on, and with the epoch. */
   noteHistory(history: string | null, epoch: number): Promise<void>;
-  /** Replaces the data by a clone of another member's. The former data is kept, unless the donor is known to have all of it. */
+  /**
+   * Replaces the data with a clone of another member's. The former data is kept, unless the donor is known to have all
+   * of it.
+   */
   copyFrom(member: MemberAddress, former: { readonly isRedundant: boolean }): Promise<void>;
 }
 
 export interface MemberParts {
   readonly self: MemberAddress;
   readonly node?: string | undefined;
-  /** Writes that no replica can acknowledge are made all the same. */
+  /** Whether the primary keeps accepting writes when no replica can acknowledge them. */
   readonly writesAlone: boolean;
-  /** Ids of all members, in the order that gives each its `server_id`. */
+  /** The ids of all members, in `server_id` order. */
   readonly order: readonly string[];
   readonly others: readonly MemberAddress[];
   readonly admin: Account;
-  /** Writes rows that show that the standby still acknowledges. */
+  /** The account that writes heartbeat rows. */
   readonly heartbeat: Account;
-  /** With which a member reads another one's writes. */
+  /** Returns the replication account of a member. */
   readonly replica: (id: string) => Account;
-  /** How this one reads those of another one now. */
+  /** Returns the current connection settings for replicating from a member. */
   readonly upstream: (member: MemberAddress) => Promise<Upstream>;
   readonly server: MemberServer;
   readonly keeper: LeaseKeeper;
-  /** Undefined when its agent does not respond in time. */
+  /** Returns a member's state, or undefined if its agent does not respond in time. */
   readonly inspect: (member: MemberAddress) => Promise<MemberState | undefined>;
-  /** The same, and also undefined when it has no server. */
+  /** Like `inspect`, but also returns undefined if the member has no running server. */
   readonly ask: (member: MemberAddress) => Promise<MemberState | undefined>;
-  /** The last GTID of each writer that a member's server has. @throws when it does not respond */
+  /**
+   * Returns the last GTID of each writer that a member's server has.
+   * @throws if the member does not respond
+   */
   readonly logged: (member: MemberAddress) => Promise<string>;
-  /** Whether a member's server has ended for certain, where that can be seen. */
+  /** Returns whether a member's server has certainly exited, where that can be detected. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
-  /** Resolves when no proxy leads anybody here for writes any more, once this member has stopped taking them. */
+  /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
   readonly withdrawn: () => Promise<void>;
-  /** Monotonic; ms. */
+  /** A monotonic clock, in ms. */
   readonly clock: () => number;
   readonly log: (line: string) => void;
 }
 
-/** The running server, as a member's duties work on it. */
+/** A running server: its admin session and its run id. */
 export interface Running {
   readonly session: ServerSession;
   readonly life: string;

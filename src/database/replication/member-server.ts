@@ -1,4 +1,4 @@
-/** What a member asks of its own server and tells it, as a primary and as a replica. */
+/** The SQL that a replication member runs on its own server, as a primary and as a replica. */
 import { keepingStatements } from '../erasure.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
 import { placeOf, type MemberParts, type Upstream } from './member-parts.ts';
@@ -6,19 +6,19 @@ import type { ServerSession, Row } from './server-session.ts';
 import { sequenceOf } from './gtid.ts';
 
 export interface ReplicaStatus {
-  /** Where it reads from, as `placeOf` writes it. */
+  /** Its upstream, in the format of `placeOf`. */
   readonly follows: string;
   readonly receives: boolean;
   readonly applies: boolean;
   readonly receiveError: { readonly code: number; readonly text: string };
   readonly applyError: { readonly code: number; readonly text: string };
-  /** What it has received, as a GTID, and what it has applied. */
+  /** The last GTID that it has received. */
   readonly received: string;
-  /** Seconds behind by its own clock; undefined while it does not know. */
+  /** `Seconds_Behind_Master`, or undefined while that is unknown. */
   readonly behind: number | undefined;
 }
 
-/** Undefined on a server that follows nobody. */
+/** Returns undefined if the server has no upstream. */
 export async function replicaStatus(server: ServerSession): Promise<ReplicaStatus | undefined> {
   const [row] = await server.rows('SHOW SLAVE STATUS');
   if (row === undefined) return undefined;
@@ -35,8 +35,8 @@ export async function replicaStatus(server: ServerSession): Promise<ReplicaStatu
 }
 
 /**
- * Turns to another member, from what was applied last. A former primary counts what it has written itself as applied. Names are not
- * compared to the certificate, since whoever has it is a member.
+ * Points the server at a new upstream, starting from its last applied transaction. A former primary counts its own
+ * writes as applied. The host name is not verified, since having the certificate proves membership.
  */
 export async function turnTo(server: ServerSession, upstream: Upstream): Promise<void> {
   const { host, port, user, password, isEncrypted } = upstream;
@@ -53,15 +53,16 @@ export async function turnTo(server: ServerSession, upstream: Upstream): Promise
   );
 }
 
-/** What a replica had when it began to ask another server, and how often it had heard that there is nothing more. */
+/** A replica's position and its count of replication heartbeats when it began to probe an upstream. */
 export interface Asking {
   readonly received: string;
   readonly silences: number;
 }
 
 /**
- * Asks the other member for what this one lacks, and acknowledges nothing: a primary that does not have it never says so to its
- * only acknowledging replica, and does not answer it any more (MariaDB 10.11).
+ * Probes the upstream by starting the I/O thread with semi-synchronous replication off. If a primary lacks the
+ * requested position, it never reports that to its only semi-synchronous replica, and stops responding to it (MariaDB
+ * 10.11).
  */
 export async function ask(server: ServerSession): Promise<Asking> {
   const asking = { received: await server.text('@@gtid_slave_pos'), silences: await silences(server) };
@@ -69,13 +70,13 @@ export async function ask(server: ServerSession): Promise<Asking> {
   return asking;
 }
 
-/** Whether the other member was seen to have it. */
+/** Returns whether the upstream has accepted the position, by sending a transaction or a heartbeat. */
 export async function hasAnswered(server: ServerSession, asking: Asking): Promise<boolean> {
   const { received = '' } = (await replicaStatus(server)) ?? {};
   return !['', asking.received].includes(received) || (await silences(server)) > asking.silences;
 }
 
-/** Acknowledges what comes from now on. What it was only told until now is sent again. */
+/** Starts semi-synchronous replication. Transactions that were received during the probe are fetched again. */
 export async function follow(server: ServerSession): Promise<void> {
   await server.run(
     'STOP SLAVE',
@@ -94,8 +95,8 @@ async function silences(server: ServerSession): Promise<number> {
 }
 
 /**
- * Takes writes from now on. Each is acknowledged only once another member has it, however long that takes, unless the primary is
- * to write alone; the setting `read_only` goes last.
+ * Makes the server a writable primary. Unless `alone` is set, each commit waits without a timeout until a replica has
+ * it. `read_only` is cleared last.
  */
 export async function open(server: ServerSession, { alone }: { readonly alone: boolean }): Promise<void> {
   await server.run(
@@ -108,12 +109,15 @@ export async function open(server: ServerSession, { alone }: { readonly alone: b
   );
 }
 
-/** The accounts with which the members read each other's binary logs. */
+/** Returns the replication accounts of all members. */
 export function replicaAccounts({ order, replica }: MemberParts): string[] {
   return order.map((id) => replica(id).user);
 }
 
-/** Which of the accounts of other members may connect. It is written nowhere else, so it never waits for an acknowledgement. */
+/**
+ * Unlocks the `allowed` replication accounts and locks the rest. This is not written to the binary log, so it never
+ * waits for an acknowledgement.
+ */
 export async function allowOnly(
   server: ServerSession,
   accounts: readonly string[],
@@ -133,7 +137,7 @@ async function hostsOf(server: ServerSession, user: string): Promise<string[]> {
   return rows.map((row) => String(row['Host']));
 }
 
-/** How acknowledgements go: transactions that got one, and sessions that wait for one. */
+/** Semi-synchronous counters: acknowledged transactions, waiting sessions and connected replicas. */
 export interface Acknowledgements {
   readonly given: number;
   readonly waiting: number;
@@ -149,29 +153,31 @@ export async function acknowledgements(server: ServerSession): Promise<Acknowled
   return { given: valueOf('yes_tx'), waiting: valueOf('wait_sessions'), replicas: valueOf('clients') };
 }
 
-/** By which starts of their servers the replicas are known that are connected. */
+/** Returns the run ids of the connected replicas. */
 export async function connectedLives(server: ServerSession): Promise<ReadonlySet<string>> {
   return new Set((await server.rows('SHOW SLAVE HOSTS')).map((row) => String(row['Host'])));
 }
 
-/** Connections that other members read this server's writes from, by account. */
+/** Returns the ids of the replication connections, by account. */
 export async function readers(server: ServerSession): Promise<ReadonlyMap<string, number>> {
   const rows = await processes(server, "COMMAND LIKE 'Binlog Dump%'");
   return new Map(rows.map((row) => [String(row['user']), Number(row['id'])]));
 }
 
-/** All connections of these accounts: one that has just logged in may begin to read at any moment. */
+/**
+ * Returns all connections of these accounts, because one that has just logged in may start replicating at any moment.
+ */
 export async function connectionsOf(server: ServerSession, accounts: readonly string[]): Promise<number[]> {
   const rows = await processes(server, "USER <> 'system user'");
   return rows.filter((row) => accounts.includes(String(row['user']))).map((row) => Number(row['id']));
 }
 
-/** Ends connections. One that has ended by itself is no loss. */
+/** Kills connections, and ignores those that are already closed. */
 export async function end(server: ServerSession, connections: readonly number[]): Promise<void> {
   for (const id of connections) await server.rows(`KILL ${id}`).catch(() => undefined);
 }
 
-/** Connections of everybody but these accounts and the server itself. */
+/** Returns all connections except those of these accounts and of the server itself. */
 export async function othersThan(server: ServerSession, accounts: readonly string[]): Promise<number[]> {
   const rows = await processes(server, "USER NOT IN ('system user', 'event_scheduler')");
   return rows.filter((row) => !accounts.includes(String(row['user']))).map((row) => Number(row['id']));
@@ -181,12 +187,12 @@ async function processes(server: ServerSession, condition: string): Promise<read
   return server.rows(`SELECT ID AS id, USER AS user FROM information_schema.PROCESSLIST WHERE ${condition}`);
 }
 
-/** How many transactions its log of writes has. */
+/** Returns the sequence number of the last transaction in the binary log. */
 export async function written(server: ServerSession): Promise<number> {
   return sequenceOf(await server.text('@@gtid_binlog_pos'));
 }
 
-/** The GTID of its last transaction. A fresh clone has no binary log yet. */
+/** Returns the GTID of the last applied transaction. A fresh clone has no binary log yet. */
 export async function appliedPosition(server: ServerSession): Promise<string> {
   const logged = await server.text('@@GLOBAL.gtid_binlog_pos');
   return logged === '' ? server.text('@@GLOBAL.gtid_slave_pos') : logged;

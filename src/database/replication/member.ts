@@ -1,7 +1,9 @@
 /**
- * One member of a replicated database, beside its server. Members decide among themselves, by the lease; nobody else has to be
- * there. What always holds: an acknowledged write is at the primary and at the standby, and a server that has restarted stays read-only
- * and serves no other member until its data has been compared with the lease and with theirs.
+ * Manages one server of a semi-synchronously replicated database. The members decide among themselves through the
+ * lease, and need no controller. Invariants:
+ * - Every acknowledged write is on the primary and on the standby.
+ * - A restarted server stays read-only, and serves no other member, until its data has been compared with the lease and
+ *   with the other members' data.
  */
 import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../base/errors.ts';
@@ -20,7 +22,7 @@ import { PrimaryReport } from './primary-report.ts';
 import { ReplicaDuty } from './replica-duty.ts';
 import { StandbyDuty } from './standby-duty.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
   renewal: 300,
   round: 20,
@@ -28,7 +30,7 @@ const TIMING = {
   hang: 3_000,
   /** How long a member without a server waits for a failover to finish, before it starts the server for an election. */
   failover: 4_000,
-  /** Between the beginnings of two clones, when the first one fails. */
+  /** The minimum interval between the starts of two clones, if the first one fails. */
   clone: 1_000,
   answer: 30_000,
 } as const;
@@ -42,12 +44,12 @@ export class Member implements Tending {
   readonly #clone: CloneDuty;
   #running: Running | undefined;
   #killed: Running | undefined;
-  /** It takes writes. */
+  /** The server is writable. */
   #isOpen = false;
   /** The epoch that this member has claimed, or tried to, with the data that it has now. */
   #claimed: number | undefined;
   #downSince = 0;
-  /** For how long the current round has lasted, not counting time in which the agent itself did not run; ms. */
+  /** How many ms the current reconciliation has lasted, not counting time in which the agent itself was paused. */
   #stuckFor = 0;
   #hasHung = false;
   #failures = 0;
@@ -64,8 +66,9 @@ export class Member implements Tending {
   }
 
   /**
-   * Whether connections for writes belong here. This is the fence: a primary whose lease has expired gets no connections, and no write
-   * is acknowledged once its standby has stopped listening. Without a standby nobody can have taken over.
+   * Whether the proxies should route writes here. This is the fence: a primary whose lease has expired gets no
+   * connections, and no write is acknowledged once its standby has stopped receiving. Without a standby, no other
+   * member can have taken over.
    */
   get takesWrites(): boolean {
     return this.#mayServe && !this.#primary.isClosed;
@@ -113,7 +116,7 @@ export class Member implements Tending {
     return canStartOn(stored) ? stored : { ...stored, position: null };
   }
 
-  /** Works until the signal is aborted; the server runs on then. */
+  /** Runs until the signal is aborted, and leaves the server running. */
   async run(signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#parts;
     this.#downSince = clock();
@@ -142,7 +145,7 @@ export class Member implements Tending {
     if (clock() >= this.#startsAt) this.#problem = undefined;
   }
 
-  /** It does not take writes. */
+  /** Reconciles a member that is not writable. */
   async #asOther(lease: Lease): Promise<void> {
     const isNamed = lease.primary === this.#parts.self.id && lease.state !== 'released';
     if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
@@ -167,7 +170,9 @@ export class Member implements Tending {
     } else await this.#primary.tend(lease, running);
   }
 
-  /** The server that the lease means has stopped, so a running standby may take over at once. */
+  /**
+   * Releases the lease because the server that held it has stopped, so that a running standby can take over at once.
+   */
   async #release(lease: Lease): Promise<void> {
     const { keeper } = this.#parts;
     const hung = this.#hasHung ? keeper.backoff() : {};
@@ -186,7 +191,7 @@ export class Member implements Tending {
     else await this.#elect(lease, running);
   }
 
-  /** This member is the standby, and the primary is gone. */
+  /** Promotes this member, which is the standby, because the primary is gone. */
   async #takeOver(lease: Lease, running: Running): Promise<void> {
     this.#claimed = lease.epoch + 1;
     if (await this.#standby.claim(lease, running)) await this.#openNow();
@@ -212,7 +217,7 @@ export class Member implements Tending {
     await this.#openNow();
   }
 
-  /** There is no server of this member. */
+  /** Reconciles a member that has no running server. */
   async #begin(lease: Lease): Promise<void> {
     const { server, clock } = this.#parts;
     const stored = await server.describe();
@@ -224,7 +229,9 @@ export class Member implements Tending {
     if (mayStart && (await this.#isElectionDue(lease))) await this.#start('primary');
   }
 
-  /** Another member is the primary and has every acknowledged write, so the server may discard what nobody has acknowledged. */
+  /**
+   * Joins as a replica. The primary has every acknowledged write, so this server may discard its unacknowledged ones.
+   */
   async #join(lease: Lease, stored: DataReport): Promise<void> {
     const cause = faultOf(lease, stored) ?? this.#parts.server.obstacle;
     if (cause !== undefined && (await this.#clone.isDue(cause, lease))) await this.#replaceData();
@@ -260,9 +267,9 @@ export class Member implements Tending {
   async #start(as: 'primary' | 'replica'): Promise<Running> {
     const { server, admin, withdrawn, log, clock } = this.#parts;
     const life = randomUUID().slice(0, 8);
-    // Nobody can have been led to a database that has never existed.
+    // No proxy can be routing to a database that has never existed.
     if ((await server.describe()).hasData) await withdrawn();
-    // One that can't start is tried again later each time.
+    // Each failed start increases the delay before the next one.
     this.#failures += 1;
     this.#startsAt = clock() + restartDelay(this.#failures);
     await server.start(as, life);
@@ -279,7 +286,10 @@ export class Member implements Tending {
     if (lease !== undefined && lease.epoch === this.#claimed) await this.#open(lease);
   }
 
-  /** Every step may be repeated. The data is stamped and the lease has a position before the first write. */
+  /**
+   * Makes this member the writable primary. Every step is idempotent. The data is stamped and the lease has a position
+   * before the first write.
+   */
   async #open(lease: Lease): Promise<void> {
     const { keeper, server, log } = this.#parts;
     const { epoch, history, alone, branches } = lease;
@@ -314,7 +324,7 @@ export class Member implements Tending {
     this.#downSince = clock();
   }
 
-  /** A primary renews its lease through the store as long as no standby does it by acknowledging. */
+  /** Renews the lease through the store whenever the standby's acknowledgements do not renew it. */
   async #renew(signal: AbortSignal): Promise<void> {
     const { keeper } = this.#parts;
     while (!signal.aborted) {
@@ -353,7 +363,7 @@ export class Member implements Tending {
     const { keeper, server, log } = this.#parts;
     keeper.letGo();
     this.#claimed = undefined;
-    // The end of a process takes a moment.
+    // The process takes a moment to exit, so it may already have been killed.
     if (this.#running !== undefined && this.#killed === this.#running) return;
     this.#killed = this.#running;
     server.kill();
@@ -370,7 +380,7 @@ export class Member implements Tending {
     this.#ended();
   }
 
-  /** A connection that has ended does not come back by itself. */
+  /** Reopens the admin connection, which does not reconnect by itself. */
   async #reconnect(running: Running): Promise<void> {
     const { server, admin } = this.#parts;
     if (!server.isRunning) return;
@@ -382,17 +392,20 @@ export class Member implements Tending {
   }
 }
 
-/** Whether the data belongs to the database that the lease is about. */
+/** Returns whether the data belongs to the lease's database. */
 function isOf({ history }: Lease, stored: DataReport): boolean {
   return stored.hasData && (history === null || stored.history === history);
 }
 
-/** Why the data has to be replaced by a clone, if it has. */
+/** Returns why the data must be re-cloned, or undefined if it is usable. */
 function faultOf(lease: Lease, stored: DataReport): string | undefined {
   return isOf(lease, stored) ? stored.damage : 'it has no data of this database';
 }
 
-/** Whether a server could tell a position of this data. Data of a single server or of Galera has none. */
+/**
+ * Returns whether a server could report a GTID position for this data. Data from a single server or from Galera has
+ * none.
+ */
 function canStartOn({ hasData, history, damage }: DataReport): boolean {
   return hasData && history !== undefined && history !== GALERA && damage === undefined;
 }

@@ -1,18 +1,23 @@
-/** In which order the servers of a database are started anew, on a machine and on a cluster. Pure. */
+/** The order of a rolling restart of the database's servers, on a machine and on Kubernetes. Pure. */
 import type { Lease } from './lease.ts';
 
 export interface ReplaceableMember {
   readonly id: string;
   readonly isReady: boolean;
   readonly isOutdated: boolean;
-  /** The primary does not know it yet, and gives it no data before it is replaced itself: so nobody waits for it. */
+  /**
+   * The primary does not know this member yet, and will not serve it data until the primary is restarted too. So the
+   * rollout does not wait for it.
+   */
   readonly isNew?: boolean;
 }
 
 /**
- * One at a time, while all are well and a standby could take over; the standby and the primary last. A replica that does not work
- * anyway goes at once, since the change may be what mends it; such a primary, too, if nobody can take over.
- * So does a server that worked alone: the others wait for its data.
+ * Returns the next server to restart. Servers restart one at a time, while all are healthy and a standby could take
+ * over. The standby and the primary go last.
+ *
+ * An unready replica restarts at once, since the change may fix it. So does an unready primary that has no standby, and
+ * a former single server, whose data the others are waiting for.
  * @param isComplete no member is missing
  */
 export function nextToReplace(

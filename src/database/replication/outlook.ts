@@ -1,19 +1,19 @@
-/** What would happen if the server that takes writes ended now, in a sentence. Pure. */
+/** Failover readiness: describes what would happen if the primary failed now. Pure. */
 import type { Lease } from './lease.ts';
 import { backoffNote, DEFAULT_TIMEOUT } from './timeouts.ts';
 
 export interface Outlook {
   readonly sentence: string;
-  /** Another server would go on within seconds, with every acknowledged write. */
+  /** Another server would take over within seconds, with every acknowledged write. */
   readonly isSafe: boolean;
-  /** How long a failover from an unresponsive primary would take at least. Undefined when no server could take over. */
+  /** The minimum duration of a failover from an unresponsive primary. Undefined if no server could take over. */
   readonly failoverSeconds?: number;
 }
 
-/** A failover that takes longer than the configured timeout by more than this is not quick; s. */
+/** A failover counts as slow if it exceeds the configured timeout by more than this many seconds. */
 const MOST_EXTRA = 10;
 
-/** @param lag by how many seconds the standby is behind, where that is known better than from the lease */
+/** @param lag the standby's lag in seconds, if the caller has a more recent value than the lease */
 export function outlook(topology: string, lease: Lease | undefined, lag?: number): Outlook {
   if (topology === 'external')
     return { sentence: 'The server is your own: what happens when it fails is up to it.', isSafe: true };

@@ -1,4 +1,7 @@
-/** What a primary does: it names the one replica that acknowledges its writes, and hands over when it is asked to. */
+/**
+ * The primary's role: it chooses the standby, which is the one replica that acknowledges its writes, and performs
+ * switchovers.
+ */
 import { sleep } from '../../base/sleep.ts';
 import { sequenceOf } from './gtid.ts';
 import { nudge } from './heartbeat.ts';
@@ -24,27 +27,29 @@ import {
 } from './member-server.ts';
 import { SwitchoverGate } from './refuse-writes.ts';
 
-/** In ms, at the default failover timeout. They grow with it. */
+/** All values are in ms at the default failover timeout, and scale with it. */
 const PRIMARY_TIMING = {
-  /** A standby that acknowledges nothing for so long, though writes wait, is replaced. */
+  /** The standby is replaced if it acknowledges nothing for this long while writes are waiting. */
   stall: 1_500,
-  /** A connection that is lost comes back at once, if at all. */
+  /** How long a disconnected standby gets to reconnect. It does so at once, if at all. */
   gone: 60,
-  /** Until a write that nobody acknowledges is followed by another one, and then again. */
+  /** The delay before an extra heartbeat follows an unacknowledged write, and the interval between further ones. */
   nudge: 60,
   nudgeAgain: 150,
-  /** How long the new standby may take to get what is written just now. */
+  /** How long a new standby may take to receive the writes in flight. */
   catchUp: 500,
-  /** How long writes wait for any replica before they are made alone, where that is wanted. */
+  /**
+   * How long writes wait for a replica before semi-synchronous replication is turned off, if the settings allow that.
+   */
   alone: 2_000,
-  /** Of the one that is asked for: how long it may stay silent, and how long it may apply what it lacks. */
+  /** How long a switchover target may be unresponsive, and how long it gets to catch up. */
   patience: 2_000,
   catchUpFirst: 5_000,
 } as const;
 const POLL = 5;
-/** Who lacks more transactions than this catches up first. */
+/** A replica that is more than this many transactions behind must catch up before it can become the standby. */
 const MOST_BEHIND = 1_000;
-/** So many are applied in a moment. */
+/** A switchover waits until the target is at most this many transactions behind, which it applies in a moment. */
 const FEW = 20;
 
 interface Candidate {
@@ -57,15 +62,18 @@ export class PrimaryDuty {
   readonly #gate: SwitchoverGate;
   #given = -1;
   #givenAt = 0;
-  /** When writes last got on, when one was last nudged, and since when the standby is not as it should be. */
+  /**
+   * When writes last made progress, when the last extra heartbeat was sent, and since when the standby has been
+   * failing.
+   */
   #movedAt = 0;
   #nudgedAt = 0;
   #lackingSince: number | undefined;
-  /** Since when another member is to become the primary. */
+  /** When the current switchover request was first seen. */
   #askedSince: number | undefined;
-  /** It takes no writes any more, and is about to hand over. */
+  /** The primary has stopped accepting writes for a switchover. */
   isClosed = false;
-  /** Since when nobody else is the standby, so that it can be. */
+  /** When the standby was dismissed to make room for the switchover target. */
   #expectedSince: number | undefined;
 
   constructor(parts: MemberParts) {
@@ -73,7 +81,7 @@ export class PrimaryDuty {
     this.#gate = new SwitchoverGate(parts.keeper, parts.clock);
   }
 
-  /** It has just begun to take writes. */
+  /** Resets the state when this member starts to accept writes. */
   begin(): void {
     this.#movedAt = this.#parts.clock();
     this.#nudgedAt = 0;
@@ -97,11 +105,14 @@ export class PrimaryDuty {
       await this.#writeAlone(lease, waiting, running);
     } else if (await this.#lacks(lease.standby, running, now))
       await this.#dismiss(lease, running, 'it does not acknowledge writes');
-    // Not even heartbeats get through, though nothing waits: they may be refused.
+    // No write is waiting, yet no heartbeat is acknowledged. The disk may be full, so that heartbeats fail.
     else if (now - this.#givenAt > this.#limit('stall')) await this.#endWhenFull();
   }
 
-  /** @returns whether its server was ended */
+  /**
+   * Kills the server if its disk is full.
+   * @returns whether it was killed
+   */
   async #endWhenFull(): Promise<boolean> {
     const { server, log } = this.#parts;
     if (await server.hasRoom()) return false;
@@ -111,8 +122,9 @@ export class PrimaryDuty {
   }
 
   /**
-   * Hands over to the member that is asked for: it becomes the standby first; then no new writes are taken, and the lease is let
-   * go with everything that was written acknowledged. @returns whether this is not the primary any more
+   * Advances a switchover. The target first becomes the standby. Then the primary stops accepting writes and releases
+   * the lease, with every write acknowledged.
+   * @returns whether this member is no longer the primary
    */
   async handOver(lease: Lease, running: Running): Promise<boolean> {
     const { wanted, standby } = lease;
@@ -129,7 +141,7 @@ export class PrimaryDuty {
     this.isClosed = true;
     await withdrawn();
     if (!(await keeper.insist({ state: 'released' }, lease))) return true;
-    // Last: who is cut off by this knows of every write whether it was made.
+    // Kill client connections last, so that every client has already been told whether its write committed.
     await end(session, await othersThan(session, this.#ownAccounts()));
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
     await allowOnly(session, this.#accounts(), this.#accounts());
@@ -138,8 +150,8 @@ export class PrimaryDuty {
   }
 
   /**
-   * Whoever lacks much catches up first, since writes wait for it after that; but not for ever. Who does not answer is not asked
-   * for any more.
+   * Returns whether the switchover target is ready. A lagging target gets a limited time to catch up, since writes will
+   * wait for it afterwards. The request is withdrawn if the target does not respond.
    */
   async #canFollow(member: MemberAddress, lease: Lease, { session }: Running): Promise<boolean> {
     const { ask, keeper, log, clock } = this.#parts;
@@ -156,7 +168,10 @@ export class PrimaryDuty {
     return false;
   }
 
-  /** A replica that was connected before acknowledgements began gives none for what came until then: another write frees both. */
+  /**
+   * Sends an extra heartbeat if writes are stuck. A replica does not acknowledge what it received before
+   * semi-synchronous replication began, but acknowledging a later write releases the earlier ones too.
+   */
   #free({ given, waiting, replicas }: Acknowledgements, now: number): void {
     if (given !== this.#given || waiting === 0) this.#movedAt = now;
     if (given !== this.#given) this.#givenAt = now;
@@ -167,7 +182,10 @@ export class PrimaryDuty {
     void nudge(this.#parts);
   }
 
-  /** Whether the standby has to be replaced: it is gone, or acknowledges nothing, and somebody else could. */
+  /**
+   * Returns whether the standby must be replaced: it is disconnected or acknowledges nothing, and another replica could
+   * take its place.
+   */
   async #lacks({ life }: NonNullable<Lease['standby']>, { session }: Running, now: number): Promise<boolean> {
     const { others, ask } = this.#parts;
     const stalledFor = now - this.#movedAt;
@@ -177,17 +195,21 @@ export class PrimaryDuty {
     }
     this.#lackingSince ??= now;
     if (now - this.#lackingSince < this.#limit('gone')) return false;
-    // A standby that has restarted counts as another member, because it has to prove its data again.
+    // A standby that has restarted counts as another member, because its data must be verified again.
     const states = await Promise.all(others.map(ask));
     const hasAnother = states.some((state) => state?.life !== undefined && state.life !== life);
     return hasAnother || stalledFor >= 4 * this.#limit('stall');
   }
 
-  /** First nobody is named any more, then others may acknowledge: whoever is named has everything. */
+  /**
+   * Removes the standby from the lease before other replicas may acknowledge, so that a named standby always has every
+   * write.
+   */
   async #dismiss(lease: Lease, { session }: Running, why: string): Promise<void> {
     const { keeper, log, clock, replica } = this.#parts;
     const { id = '' } = lease.standby ?? {};
-    // A server that can't write itself is ended with the standby named, which takes over: here, or when it hangs below.
+    // A primary that cannot write is killed while the standby is still named, so that the standby takes over. That
+    // happens here, or when the next statement hangs.
     if (await this.#endWhenFull()) return;
     await allowOnly(session, this.#accounts(), [replica(id).user]);
     if (!(await keeper.change({ standby: null }, lease))) return;
@@ -203,7 +225,7 @@ export class PrimaryDuty {
     if (sequenceOf(best.state.received) < (await written(session)) - MOST_BEHIND) return;
     if (lease.alone) {
       await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 1');
-      // A renewal may have been quicker: then the next round tries again, before anybody is named.
+      // A renewal may have changed the lease first. The next reconciliation then retries, before any standby is named.
       if (!(await this.#parts.keeper.change({ alone: false }, lease))) return;
     }
     await this.#allowAlone(best.member, session);
@@ -211,7 +233,10 @@ export class PrimaryDuty {
     else await allowOnly(session, this.#accounts(), this.#accounts());
   }
 
-  /** Nobody is named who could take over, so nothing that is written now can be lost by that. */
+  /**
+   * Turns semi-synchronous replication off if writes are stuck and the settings allow it. No standby is named, so no
+   * failover can lose these writes.
+   */
   async #writeAlone(lease: Lease, { waiting }: Acknowledgements, { session }: Running): Promise<void> {
     const { keeper, writesAlone, clock, log } = this.#parts;
     const isStuck = waiting > 0 && clock() - this.#movedAt > this.#limit('alone');
@@ -221,7 +246,7 @@ export class PrimaryDuty {
     log('no replica acknowledges: writes are made here alone');
   }
 
-  /** From then on no other replica acknowledges anything. */
+  /** Disconnects and locks out all other replicas, so that only this one acknowledges writes. */
   async #allowAlone({ id }: MemberAddress, session: Running['session']): Promise<void> {
     const chosen = this.#parts.replica(id).user;
     await allowOnly(session, this.#accounts(), [chosen]);
@@ -254,8 +279,8 @@ export class PrimaryDuty {
   }
 
   /**
-   * Of those that read from here and apply what they get, the one that is asked for, or one on another machine, which does not
-   * fail together with this one, that has the most.
+   * Chooses the standby from the healthy replicas that follow this server. It prefers the switchover target, then a
+   * replica on another node, which does not fail together with this one, and then the most advanced.
    */
   async #bestReplica(session: Running['session']): Promise<Candidate | undefined> {
     const { others, ask, replica, self, node } = this.#parts;
@@ -278,7 +303,10 @@ export class PrimaryDuty {
     );
   }
 
-  /** Whoever is asked for has to connect first, while the others are there already. */
+  /**
+   * Returns whether to keep waiting for the switchover target, which still has to connect while the other replicas
+   * already have.
+   */
   async #isExpected(): Promise<boolean> {
     const { keeper, log, clock } = this.#parts;
     const { lease } = keeper;
@@ -303,7 +331,7 @@ export class PrimaryDuty {
   }
 }
 
-/** Whether a replica could be the standby. */
+/** Returns whether a replica could be the standby. */
 function isFit(state: MemberState | undefined): state is MemberState {
   return state?.receives === true && state.applies === true && state.data?.damage === undefined;
 }

@@ -1,4 +1,4 @@
-/** What a primary keeps up to date in the lease: how far its writes go, how far the standby is behind, and the timeouts. */
+/** Keeps the primary's position, the standby's lag and the timeouts up to date in the lease. */
 import { isDeepStrictEqual } from 'node:util';
 import { sleep } from '../../base/sleep.ts';
 import { sequenceOf } from './gtid.ts';
@@ -8,21 +8,24 @@ import type { MemberParts, Running } from './member-parts.ts';
 import { appliedPosition } from './member-server.ts';
 import { STABLE_PRIMARY } from './timeouts.ts';
 
-/** In ms. */
+/** All values are in ms. */
 const TIMING = {
   poll: 250,
-  /** Between two requests to the standby, and between two positions while the primary has the only copy. */
+  /** The interval between polls of the standby, and between position updates while the primary has the only copy. */
   look: 1_000,
-  /** Between two positions otherwise. The exact proof after a restart is the comparison with the standby. */
+  /**
+   * The interval between position updates otherwise. It can be long, because the exact proof after a restart comes from
+   * the standby.
+   */
   position: 5_000,
 } as const;
 
-/** A lag below this is normal and not worth a write to the store; s. */
+/** A lag below this many seconds is normal and not worth a write to the store. */
 const LEAST_LAG = 3;
 
 /**
- * The timeouts that the primary has to publish, if they have changed.
- * @param servedFor how long it has been the primary; ms
+ * Returns the timeouts that the primary must publish, if they have changed.
+ * @param servedFor how long it has been the primary, in ms
  */
 export function timeoutsChange(
   keeper: LeaseKeeper,
@@ -43,7 +46,7 @@ export class PrimaryReport {
     this.#parts = parts;
   }
 
-  /** @param serving gives the server while this member is the primary */
+  /** @param serving returns the server while this member is the primary */
   async run(serving: () => Running | undefined, signal: AbortSignal): Promise<void> {
     const { keeper, clock } = this.#parts;
     while (!signal.aborted) {
@@ -55,7 +58,7 @@ export class PrimaryReport {
       }
       const cleared = lease.blocked === null ? {} : { blocked: null, wanted: null };
       await this.#publish({ ...cleared, ...timeoutsChange(keeper, lease, clock() - this.#since) }, lease);
-      // A server that does not respond is dealt with by the member's rounds.
+      // The member's reconcile loop deals with a server that does not respond.
       const progress = await this.#progress(lease, running).catch(() => ({}));
       if (serving() !== undefined) await this.#publish(progress, lease);
     }
@@ -65,7 +68,7 @@ export class PrimaryReport {
     if (Object.keys(change).length > 0) await this.#parts.keeper.change(change, lease);
   }
 
-  /** The position is the standby's, since the primary's own may include writes that nobody has acknowledged. */
+  /** Reports the standby's position, since the primary's own may include unacknowledged writes. */
   async #progress(lease: Lease, { session }: Running): Promise<LeaseChange> {
     const { clock } = this.#parts;
     if (clock() - this.#lookedAt < TIMING.look) return {};

@@ -1,48 +1,49 @@
 /**
- * Two addresses that never change, in front of servers whose roles do: one for writes, at which nobody but the primary ever
- * answers, and one for reads. HAProxy asks the agents; a server that loses its role loses its connections.
+ * Generates the HAProxy configuration that gives the database two stable addresses: one for writes, which only ever
+ * reaches the primary, and one for reads. HAProxy health-checks the agents, and a server that loses its role loses its
+ * connections.
  */
 import { address, quoted, token } from '../../routing/router/config/haproxy-words.ts';
 import type { MemberAddress } from './member-parts.ts';
 import { DEFAULT_TIMEOUT } from './timeouts.ts';
 
 export interface ProxySpec {
-  /** Where it listens. */
+  /** The address that the proxy listens on. */
   readonly host: string;
   readonly writePort: number;
   readonly readPort: number;
   readonly members: readonly (MemberAddress & { readonly agentPort: number })[];
-  /** `database.failoverTimeout`, from which the timeouts of the health checks follow; ms. */
+  /** `database.failoverTimeout` in ms, from which the health check timeouts are derived. */
   readonly failoverTimeout?: number;
-  /** With it servers get their addresses over this runtime socket, and are not used before. */
+  /** If set, servers get their addresses through this runtime socket, and are disabled until then. */
   readonly socket?: string;
 }
 
-/** How far behind a replica may be that is read from; s. */
+/** The maximum lag of a replica that serves reads, in seconds. */
 const MOST_BEHIND = 10;
 
-/** The backends, each with all servers. */
+/** Each backend lists all servers. */
 const BACKENDS = ['primary', 'replicas'] as const;
 
-/** So many health checks in a row have to fail, so that one lost packet cuts no connection. */
+/** This many consecutive health checks must fail, so that one lost packet cuts no connection. */
 export const FALL = 2;
 
-/** All of them together take less than the time after which another member may take over; ms. */
+/** Returns the timeout of one health check, in ms. `FALL` checks together take less time than a failover. */
 export function checkTimeout(failoverTimeout: number): number {
   return Math.round((0.7 * failoverTimeout) / FALL);
 }
 
 /**
- * A proxy that has been frozen learns of a new primary before the checks of the old one have timed out. It refuses connections until
- * then, so that nobody writes at the new primary while others still read at the old one.
- * As long as no replica can be read from, reads go to the primary.
- * @param statesFile has what `firstStates` says
+ * Returns the configuration. A proxy that was frozen can see a new primary before its checks of the old one time out.
+ * It refuses connections until then, so that no client writes to the new primary while others still read from the old
+ * one. Reads go to the primary while no replica is available.
+ * @param statesFile the file with the content of `firstStates`
  */
 export function proxyConfig(spec: ProxySpec, statesFile: string): string {
   const { host, writePort, readPort, members, socket, failoverTimeout = DEFAULT_TIMEOUT } = spec;
   const isTold = socket !== undefined;
   const servers = members.map(
-    // HAProxy takes another address only of the kind that it has.
+    // HAProxy can change a server's address only within the same address family.
     ({ id, port, agentPort, ...member }) =>
       `  server ${token(id, 'server')} ${address(isTold ? host : member.host, port)} check port ${agentPort}` +
       (isTold ? ' disabled' : ''),
@@ -75,7 +76,7 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
     '  default_backend primary',
     'backend primary',
     ...asked('/primary'),
-    // An agent of an earlier version, which gives another server a copy, keeps the connections that it has.
+    // An agent of an older release returns 404 while it is a donor, and must keep its connections.
     '  http-check disable-on-404',
     ...servers,
     'backend replicas',
@@ -91,8 +92,8 @@ export function proxyConfig(spec: ProxySpec, statesFile: string): string {
 }
 
 /**
- * HAProxy takes a server for well until its first check, so it would take each for the primary. This calls them down, in the form of
- * `show servers state` (management guide, 9.3).
+ * Returns a server state file that marks all servers down (management guide, 9.3, `show servers state`). HAProxy
+ * considers a server healthy until its first check, so it would otherwise treat each one as the primary.
  */
 export function firstStates({ members, socket }: ProxySpec): string {
   const lines = BACKENDS.flatMap((backend) =>
@@ -101,7 +102,10 @@ export function firstStates({ members, socket }: ProxySpec): string {
   return ['1', ...(socket === undefined ? lines : []), ''].join('\n');
 }
 
-/** Gives a server its address. HAProxy takes one that is enabled for well, too: it gets nobody until it has been called down. */
+/**
+ * Returns the commands that set a server's address. HAProxy also considers a newly enabled server healthy, so it is
+ * drained until it has been marked down.
+ */
 export function addressCommands({ id, host, port }: MemberAddress): string[] {
   return BACKENDS.flatMap((backend) =>
     ['state drain', `addr ${host} port ${port}`, 'health down', 'state ready'].map(
@@ -110,7 +114,7 @@ export function addressCommands({ id, host, port }: MemberAddress): string[] {
   );
 }
 
-/** Agents answer nobody who names no host. */
+/** Returns the health check lines. Agents reject a request without a Host header. */
 function asked(uri: string): string[] {
   return [
     '  option httpchk',

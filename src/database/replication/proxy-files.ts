@@ -1,8 +1,8 @@
-/** What the proxy of a database with several servers is started from. */
+/** Writes the files that the database proxy starts from. */
 import { writeFile } from 'node:fs/promises';
 import { firstStates, proxyConfig, type ProxySpec } from './proxy-config.ts';
 
-/** Writes HAProxy's configuration into `file`, and beside it the states in which its servers begin. */
+/** Writes HAProxy's configuration to `file`, and the initial server states beside it. */
 export async function writeProxyFiles(file: string, spec: ProxySpec): Promise<void> {
   const statesFile = `${file}.states`;
   await writeFile(statesFile, firstStates(spec), { mode: 0o600 });

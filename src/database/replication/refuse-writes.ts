@@ -1,24 +1,24 @@
 /**
- * Makes a primary read-only for a switchover. MariaDB waits for every running write statement then and holds all new ones up meanwhile,
- * so a long write is waited for beforehand, while other writes go on.
+ * Makes a primary read-only for a switchover. Setting `read_only` waits for every running write and blocks all new ones
+ * meanwhile. So the switchover first waits for long writes to finish, while other writes continue.
  */
 import { errorNumber } from '../server-error.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseKeeper } from './lease-keeper.ts';
 import type { ServerSession } from './server-session.ts';
 
-/** How long a switchover waits for long writes before it gives up; ms. */
+/** How long a switchover waits for long writes before it gives up, in ms. */
 export const LONG_WRITE_PATIENCE = 45_000;
-/** After writes were held up in vain, they run freely for this long; ms. */
+/** After a failed attempt has blocked writes, the next one waits for this many ms. */
 const PAUSE = 4_000;
 const LOCK_WAIT_TIMEOUT = 1205;
 
-/** Statements are not quoted in messages, since they may hold users' data. */
+/** The statement's text is not selected, since it may contain user data. */
 const LONG_WRITE = `SELECT ID AS id, USER AS user FROM information_schema.PROCESSLIST
   WHERE TIME >= 1 AND USER <> 'system user' AND STATE NOT LIKE 'Waiting for semi-sync%'
     AND INFO RLIKE '^[[:space:]]*(INSERT|UPDATE|DELETE|REPLACE|LOAD|ALTER|CREATE|DROP|OPTIMIZE)' ORDER BY TIME DESC LIMIT 1`;
 
-/** Describes the write statement that has been running longest, if it has for a second or more. */
+/** Describes the longest-running write, if it has run for at least a second. */
 export async function longWrite(session: ServerSession): Promise<string | undefined> {
   const [row] = await session.rows(LONG_WRITE);
   return row && `a long write is running (connection ${row['id']} of ${row['user']})`;
@@ -35,19 +35,25 @@ export class SwitchoverGate {
     this.#clock = clock;
   }
 
-  /** No switchover is requested. */
+  /** Called when no switchover is requested. */
   reset(): void {
     this.#since = undefined;
   }
 
-  /** Whether no long write is in the way. Otherwise the lease says so, and the request is withdrawn after a while. */
+  /**
+   * Returns whether no long write is in the way. Otherwise it records the blocker in the lease, and eventually
+   * withdraws the request.
+   */
   async isClear(session: ServerSession, lease: Lease): Promise<boolean> {
     const obstacle = await longWrite(session);
     if (obstacle !== undefined) await this.#wait(obstacle, lease);
     return obstacle === undefined && this.#clock() >= this.#nextTry;
   }
 
-  /** @returns whether the server refuses writes now */
+  /**
+   * Tries to set `read_only`.
+   * @returns whether the server now rejects writes
+   */
   async close(session: ServerSession, lease: Lease): Promise<boolean> {
     const seconds = Math.ceil(this.#keeper.stretch(1_000) / 1_000);
     try {

@@ -1,6 +1,6 @@
 /**
- * Applies what a replica had received when its server ended. START SLAVE would delete it, though the replica has acknowledged
- * it (MDEV-4698).
+ * Applies the relay log that a replica had when its server exited. START SLAVE would delete it, although the replica
+ * has acknowledged those writes (MDEV-4698).
  */
 import { open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,10 +11,13 @@ import { serverPaths } from '../single-server.ts';
 import type { ServerSession } from './server-session.ts';
 import { startTool, withLogin, type ToolPlace } from './tool.ts';
 
-/** A relay log whose end was cut off has no more than that. */
+/** This warning only means that the relay log ends early, and there is nothing more to apply. */
 const HARMLESS = /never reached expected/;
 const TIMEOUT = 300_000;
-/** The rows of one statement arrive as one packet of base64, so the replay needs MariaDB's largest packet; bytes. */
+/**
+ * MariaDB's largest packet, in bytes. The replay needs it because the rows of one statement arrive as one base64
+ * packet.
+ */
 const LARGEST_PACKET = 1_073_741_824;
 
 export interface ReplayPlace extends ToolPlace {
@@ -24,7 +27,7 @@ export interface ReplayPlace extends ToolPlace {
   readonly admin: Account;
 }
 
-/** The paths of a server's relay logs, oldest first. A primary has none. */
+/** Returns the paths of a server's relay logs, oldest first. A primary has none. */
 export async function relayLogs(folder: string): Promise<string[]> {
   const { data } = serverPaths(folder);
   const names = (await readdir(data).catch(() => [])).filter((name) => /^relay\.\d+$/.test(name));
@@ -37,7 +40,7 @@ const [MAGIC, HEADER, TYPE_AT, LENGTH_AT] = [4, 19, 4, 9];
 const PREAMBLE = new Set([3, 4, 15, 27, 161, 163]);
 const [XID, GTID] = [16, 162];
 
-/** Whether a relay log begins in the middle of a transaction, as it does after a reconnect during one. Pure. */
+/** Returns whether a relay log begins in the middle of a transaction, as it does after a reconnect during one. Pure. */
 export function continuesStatement(head: Buffer): boolean {
   for (
     let at = MAGIC;
@@ -56,7 +59,7 @@ async function headOf(path: string): Promise<Buffer> {
   return buffer.subarray(0, bytesRead);
 }
 
-/** @throws OperationError when not all of it could be applied */
+/** @throws OperationError if the relay log could not be applied completely */
 export async function replayRelayLog(server: ServerSession, place: ReplayPlace): Promise<void> {
   const files = await relayLogs(place.folder);
   if (files.length === 0) return;
@@ -103,7 +106,7 @@ export async function replayRelayLog(server: ServerSession, place: ReplayPlace):
   }
 }
 
-/** mariadb-binlog also fails when the logs have nothing behind what is applied, and then says only that. */
+/** Ignores the failure that mariadb-binlog reports when the logs contain nothing after the applied position. */
 function unlessApplied(error: unknown): string {
   if (
     /^mariadb-binlog failed: ERROR: Binary logs never reached expected GTID state of [\d-]+$/.test(

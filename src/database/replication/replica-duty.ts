@@ -1,4 +1,4 @@
-/** What a replica does: it replicates from the member that the lease gives it, and notices when it cannot. */
+/** The replica's role: it replicates from the upstream that the lease assigns, and detects when it cannot. */
 import { isDeepStrictEqual } from 'node:util';
 import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 import { messageOf } from '../../base/errors.ts';
@@ -30,22 +30,22 @@ import {
   startApplying,
 } from './member-server.ts';
 
-/** The other server has no certificate, or another one. */
+/** The TLS error for an upstream with a missing or different certificate. */
 const NOT_TRUSTED = 2026;
-/** Errors of a connection that mend by themselves: nobody listens, too many connections, an account that is locked, a break. */
+/** Transient connection errors: connection refused, too many connections, a locked account, or a broken connection. */
 const PASSING = new Set([0, 1040, 1045, 1158, 1159, 1160, 1161, 2003, 2013, 4151, NOT_TRUSTED]);
-/** Its own next try would come after a second; ms. */
+/** The delay before reconnecting, in ms. MariaDB's own retry would take a second. */
 const AGAIN = 100;
-/** How long one question for the end of the relay log may take, in s; it is asked again. */
+/** The timeout of one MASTER_GTID_WAIT call, in seconds. The call is repeated. */
 const APPLY_STEP = 1;
-/** How often it tries to apply a write that it can't, and the pause after each try; ms. */
+/** How many times a failing transaction is retried, and the delay between attempts in ms. */
 const TRIES = 3;
 const TRY_AGAIN = 500;
-/** After so long without trouble it is another one; ms. */
+/** The retry count is reset after this many ms without an error. */
 const CALM = 10_000;
-/** Looks at what the server says of itself at each of so many rounds only. */
+/** The replica status is read only once in this many reconciliations. */
 const LOOK_EVERY = 4;
-/** Between two requests for the lag of the standby, which the other replicas add to their own; ms. */
+/** The interval between polls of the standby's lag, in ms. The other replicas add it to their own. */
 const LAG_INTERVAL = 1_000;
 export const STOPPED = 'its SQL thread has stopped';
 
@@ -56,28 +56,31 @@ type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'rece
 export class ReplicaDuty {
   readonly #parts: MemberParts;
   #follows: string | undefined;
-  /** How it was last told to. */
+  /** The settings of the last CHANGE MASTER. */
   #upstream: Upstream | undefined;
-  /** Nobody may have the writes between what is here and what others still keep. */
+  /** It is not confirmed yet that the upstream can continue from this server's position. */
   #mayLack = true;
-  /** Until that is known. */
+  /** The probe that confirms it, while it is in progress. */
   #asking: Asking | undefined;
   #connectedAt = 0;
   #rounds = 0;
-  /** Of one trouble with applying. */
+  /** The number of retries of the current apply error. */
   #tries = 0;
   #triedAt = 0;
-  /** The error with which its upstream has refused it, until a second try confirms it. */
+  /** The error with which the upstream refused this replica, until a second attempt confirms it. */
   #refusal: string | undefined;
   #lag = new ApplyLag();
   #upstreamLag = { seconds: 0, at: -Infinity };
   /** The relay log of the server's last run could not be applied. */
   #lacksRelayLog = false;
   #hasCaughtUp = false;
-  /** Its server was the primary and has switched over, so it has every acknowledged write until another member takes writes. */
+  /**
+   * The server was the primary and has switched over, so it has every acknowledged write until another member accepts
+   * writes.
+   */
   hasAll = false;
   isReceiving = false;
-  /** Why it cannot go on replicating with the data that it has. */
+  /** Why it cannot continue to replicate with its current data. */
   divergence: string | undefined;
   problem: string | undefined;
 
@@ -85,7 +88,10 @@ export class ReplicaDuty {
     this.#parts = parts;
   }
 
-  /** @param hasAll its server has switched over; otherwise nothing is known of it yet */
+  /**
+   * Resets the state.
+   * @param hasAll the server has just switched over; otherwise nothing is known about it yet
+   */
   begin({ hasAll = false } = {}): void {
     this.hasAll = hasAll;
     this.#mayLack = !hasAll;
@@ -125,12 +131,12 @@ export class ReplicaDuty {
     const behind =
       status.behind === undefined ? undefined : Math.max(status.behind, lag) + this.#upstreamLag.seconds;
     const pending = applies ? { position: received } : { lacksRelayLog: true };
-    // What came while it only asked was acknowledged by nobody.
+    // Transactions received during the probe were not acknowledged.
     const isPending = this.#asking === undefined && sequenceOf(received) > sequenceOf(applied);
     return { follows, receives, applies, received, behind, data: { ...data, ...(isPending ? pending : {}) } };
   }
 
-  /** To be called while the lease has an active primary. */
+  /** Reconciles the replica. Call it only while the lease has an active primary. */
   async tend(lease: Lease, running: Running, stored: DataReport): Promise<void> {
     this.hasAll = false;
     const isAtRest = this.#mayLack && this.#follows === undefined;
@@ -145,23 +151,29 @@ export class ReplicaDuty {
     if (isRestored) this.#lacksRelayLog = false;
   }
 
-  /** Until the next `tend`. */
+  /** Stops the I/O thread until the next `tend`. */
   async stopReceiving({ session }: Running): Promise<void> {
     this.#follows = undefined;
     this.isReceiving = false;
     await session.run('STOP SLAVE IO_THREAD');
   }
 
-  /** Stops receiving and applies what it has. @returns its position then, or undefined when it never will have applied it */
+  /**
+   * Stops receiving and applies the relay log.
+   * @returns the resulting position, or undefined if the relay log cannot be applied
+   */
   async drain(running: Running): Promise<string | undefined> {
     const { session } = running;
     await this.stopReceiving(running);
-    // What came while it only asked was acknowledged by nobody.
+    // Transactions received during the probe were not acknowledged.
     const received = this.#asking === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
     return (await this.#apply(received, session)) ? appliedPosition(session) : undefined;
   }
 
-  /** @returns false when it never will */
+  /**
+   * Waits until `received` is applied.
+   * @returns false if the SQL thread has stopped
+   */
   async #apply(received: string, session: Running['session']): Promise<boolean> {
     if (received === '') return true;
     for (;;) {
@@ -199,7 +211,7 @@ export class ReplicaDuty {
     if (!isDeepStrictEqual(await this.#parts.upstream(upstream), this.#upstream)) this.#follows = undefined;
   }
 
-  /** Lag is measured whether or not anybody asks, since it counts from when a transaction was first seen. */
+  /** Lag is measured continuously, since it counts from when a transaction was first seen. */
   async #measureLag(
     upstream: MemberAddress,
     lease: Lease,
@@ -210,15 +222,16 @@ export class ReplicaDuty {
     if (status === undefined || clock() - this.#upstreamLag.at < keeper.relax(LAG_INTERVAL)) return;
     const applied = sequenceOf(await appliedPosition(session));
     this.#lag.note({ received: sequenceOf(status.received), applied }, clock());
-    // Once it has caught up, it has again whatever its lost relay log held.
+    // Once the replica has caught up, it again has everything that its lost relay log held.
     this.#hasCaughtUp = applied >= sequenceOf(lease.position) && !this.#mayLack && status.behind === 0;
     const seconds = upstream.id === lease.primary ? 0 : ((await ask(upstream))?.behind ?? 0);
     this.#upstreamLag = { seconds, at: clock() };
   }
 
   /**
-   * To follow in another way than before deletes what was received and not applied yet. It may have been acknowledged, so it is
-   * applied first. @returns false when that takes longer
+   * Connects to the upstream. CHANGE MASTER deletes the relay log, which may hold acknowledged writes, so those are
+   * applied first.
+   * @returns false if they are not applied yet
    */
   async #connect(upstream: Upstream, { session }: Running): Promise<boolean> {
     const status = await replicaStatus(session);
@@ -255,7 +268,10 @@ export class ReplicaDuty {
       await this.#receiveAgain(receiveError, lease, running);
   }
 
-  /** A standby that applies nothing would acknowledge writes and not have them. @returns whether it is none any more */
+  /**
+   * Gives up the standby role, because a standby that cannot apply would acknowledge writes that it does not have.
+   * @returns whether it is no longer the standby
+   */
   async resign(why: string, lease: Lease, running: Running): Promise<boolean> {
     if (!isStandby(lease, running.life)) return true;
     if (!(await this.#parts.keeper.change({ standby: null }, lease))) return false;
@@ -263,7 +279,7 @@ export class ReplicaDuty {
     return true;
   }
 
-  /** What a replica can't apply shows that its data is not that of the primary, unless another try does it. */
+  /** Retries a transaction that failed to apply. If it keeps failing, the replica has diverged from the primary. */
   async #applyAgain(why: string, lease: Lease, running: Running): Promise<void> {
     const { clock } = this.#parts;
     if (!(await this.resign(why, lease, running))) return;
@@ -280,7 +296,7 @@ export class ReplicaDuty {
   async #receiveAgain(error: ReplicaStatus['receiveError'], lease: Lease, running: Running): Promise<void> {
     const { code } = error;
     const mayPass = PASSING.has(code) || (await this.#isAhead(lease, running));
-    // The error may be from before the upstream had its present data, so it counts only when another try repeats it.
+    // The error may predate the upstream's current data, so it counts only if a retry repeats it.
     const refusal = `${code} in epoch ${lease.epoch}`;
     if (!mayPass && this.#refusal === refusal) this.divergence = errorText(error);
     else {
@@ -290,7 +306,10 @@ export class ReplicaDuty {
     }
   }
 
-  /** A standby that is slow may still lack what this one got from the primary before: then it is waited for. */
+  /**
+   * Returns whether this replica is ahead of its upstream. A slow standby may still lack writes that this replica got
+   * from the primary, and is then waited for.
+   */
   async #isAhead(lease: Lease, { session }: Running): Promise<boolean> {
     const { self, others, ask } = this.#parts;
     const upstream = others.find(({ id }) => id === upstreamOf(lease, self.id));
@@ -304,12 +323,15 @@ async function hasApplied(received: string, session: Running['session']): Promis
   return (await session.text(`MASTER_GTID_WAIT('${received}', ${APPLY_STEP})`)) === '0';
 }
 
-/** The agent tells strangers nothing that follows the number, so the server's text must come after it. */
+/**
+ * The agent hides everything after the error number from unauthenticated clients, so the server's text must come after
+ * it.
+ */
 function errorText({ code, text }: ReplicaStatus['applyError']): string {
   return `error ${code}: ${text}`;
 }
 
-/** What does not mend by itself. */
+/** Describes an error that will not go away by itself. */
 function problemOf({ applyError, receives, receiveError }: ReplicaStatus): string | undefined {
   if (applyError.code !== 0) return errorText(applyError);
   if (receives || receiveError.code !== NOT_TRUSTED) return undefined;

@@ -1,4 +1,4 @@
-/** A connection to a member's own server, over its socket. A question that is not answered in time ends it. */
+/** A connection to a member's own server over its Unix socket. A query that times out closes it. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import type { Account } from '../accounts.ts';
 import { timedQuery } from '../timed-query.ts';
@@ -15,7 +15,7 @@ export class ServerSession {
     this.#timeout = timeout;
   }
 
-  /** @param timeout for each question; ms */
+  /** @param timeout the timeout of each query, in ms */
   static async open(socketPath: string, account: Account, timeout: number): Promise<ServerSession> {
     const { user, password } = account;
     const connection = await createConnection({ socketPath, user, password, connectTimeout: timeout });
@@ -28,7 +28,7 @@ export class ServerSession {
       const closed = this.#closing.signal;
       return await timedQuery(this.#connection, { sql, values, timeout: this.#timeout, closed });
     } catch (error) {
-      // What was asked may still be under way: nothing else can be asked here.
+      // The query may still be running, so the connection cannot be reused.
       if ((error as { fatal?: unknown }).fatal === true) this.close();
       throw error;
     }

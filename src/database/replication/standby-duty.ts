@@ -1,18 +1,24 @@
-/** What the standby does beyond replicating: it watches the primary, and takes the lease when the primary has stopped or timed out. */
+/**
+ * The standby's role, in addition to replicating: it watches the primary, and takes the lease when the primary has
+ * stopped or timed out.
+ */
 import { claimOf, isStandby, type Lease } from './lease.ts';
 import type { MemberParts, Running } from './member-parts.ts';
 import { replicaStatus } from './member-server.ts';
 import { STOPPED, type ReplicaDuty } from './replica-duty.ts';
 
-/** Stopping the I/O thread takes a second when the primary hangs, so it begins this long before the timeout; ms. */
+/** Stopping the I/O thread takes a second when the primary hangs, so it begins this many ms before the timeout. */
 const HEAD_START = 1_100;
 
 export class StandbyDuty {
   readonly #parts: MemberParts;
   readonly #replica: ReplicaDuty;
-  /** What it had received at the last poll. More of it shows that the primary is at work. */
+  /** The position received at the last poll. Any progress is a sign of life from the primary. */
   #received = '';
-  /** It receives nothing more from a primary that is about to time out, so that one can acknowledge no write. */
+  /**
+   * The standby has stopped receiving from a primary that is about to time out, so that primary can acknowledge no more
+   * writes.
+   */
   #hasStopped = false;
 
   constructor(parts: MemberParts, replica: ReplicaDuty) {
@@ -20,7 +26,10 @@ export class StandbyDuty {
     this.#replica = replica;
   }
 
-  /** If its claim has taken effect after all, it must not acknowledge anything for the former primary. */
+  /**
+   * A claim that got no response may still have taken effect, and then the standby must not acknowledge anything for
+   * the former primary.
+   */
   get mayReceive(): boolean {
     return !this.#hasStopped && !this.#parts.keeper.mayHaveClaimed;
   }
@@ -53,7 +62,7 @@ export class StandbyDuty {
     }
   }
 
-  /** Undefined while the primary may still be serving. */
+  /** Returns why the primary is gone, or undefined while it may still be serving. */
   async #whyGone({ state, primary }: Lease): Promise<'stopped' | 'timeout' | undefined> {
     const { keeper, others, hasEnded } = this.#parts;
     const before = others.find(({ id }) => id === primary);
@@ -61,12 +70,17 @@ export class StandbyDuty {
     return keeper.silentFor > keeper.timeout ? 'timeout' : undefined;
   }
 
-  /** In this order: wherever it is interrupted, the member that has every write is still named. @returns whether it has the lease */
+  /**
+   * Applies the relay log and then takes the lease. In this order, the lease still names the member with every write if
+   * it is interrupted.
+   * @returns whether this member now holds the lease
+   */
   async claim(lease: Lease, running: Running): Promise<boolean> {
     const { keeper, self, log } = this.#parts;
     const position = await this.#replica.drain(running);
     if (position === undefined) {
-      // Both of its threads have stopped, and starting one would delete what it has received. The former primary has that.
+      // Both replication threads have stopped, and starting one would delete the relay log. The former primary still
+      // has those writes.
       await this.#replica.resign(STOPPED, lease, running);
       return false;
     }

@@ -3,31 +3,31 @@
  * overloaded, or when failovers follow each other: another member of an overloaded host is just as slow. Pure.
  */
 
-/** The default of `database.failoverTimeout`, for which all other timeouts of the members are written; ms. */
+/** The default of `database.failoverTimeout`, in ms. All other member timeouts are written for this value. */
 export const DEFAULT_TIMEOUT = 2_000;
-/** The timeout grows no further than this, unless the setting itself is larger; ms. */
+/** The timeout grows to at most this many ms, unless the setting itself is larger. */
 const LONGEST = 32_000;
 
-/** A primary that has lasted this long shows that the last failover has helped; ms. */
+/** A primary that has lasted this many ms shows that the last failover helped. */
 export const STABLE_PRIMARY = 300_000;
 
 /** The primary publishes these in the lease, so that it and its standby use the same timeout. */
 export interface Timeouts {
-  /** The setting; ms. */
+  /** The configured timeout, in ms. */
   readonly base: number;
-  /** What applies now; ms. */
+  /** The effective timeout, in ms. */
   readonly current: number;
   /** How many primaries in a row were replaced for being unresponsive, each before it had become stable. */
   readonly failovers: number;
 }
 
-/** @param delay how late this host runs its timers; ms */
+/** @param delay how late this host runs its timers, in ms */
 export function timeoutsFor(base: number, failovers: number, delay: number): Timeouts {
   const factor = Math.max(2 ** Math.max(0, failovers - 1), factorFor(delay, base));
   return { base, failovers, current: Math.max(base, Math.min(LONGEST, base * factor)) };
 }
 
-/** Says that the timeout has grown, and why. Undefined while it has not. */
+/** Explains why the timeout has grown. Returns undefined if it has not. */
 export function backoffNote(timeouts: Timeouts | null): string | undefined {
   if (timeouts === null || timeouts.current <= timeouts.base) return undefined;
   const { base, current, failovers } = timeouts;
@@ -35,19 +35,19 @@ export function backoffNote(timeouts: Timeouts | null): string | undefined {
   return `The failover timeout has grown from ${base / 1_000} s to ${current / 1_000} s, because ${why}.`;
 }
 
-/** A heartbeat passes the scheduler about this often on its way, with room for the slowest one. */
+/** A heartbeat waits for the scheduler about this many times on its way, including a margin for slow ones. */
 const STEPS = 32;
 
-/** The power of two by which a timeout has to grow on a host with this scheduling delay. */
+/** Returns the power of two by which a timeout must grow on a host with this scheduling delay. */
 export function factorFor(delay: number, timeout: number): number {
   return 2 ** Math.max(0, Math.ceil(Math.log2((delay * STEPS) / timeout)));
 }
 
-/** How long a delay counts; ms. */
+/** How long a measured delay is remembered, in ms. */
 const WINDOW = 30_000;
 /** A process that was frozen once or twice says nothing about the load, so this many of the longest delays are ignored. */
 const OUTLIERS = 2;
-/** Shorter delays occur on any busy host, where the default timeout still holds; ms. */
+/** Delays below this many ms occur on any busy host, where the default timeout still works. */
 const NORMAL = 100;
 
 /** How late this process has run its timers recently. */
@@ -60,7 +60,7 @@ export class SchedulingDelay {
     this.#samples.sort((one, other) => other.delay - one.delay);
   }
 
-  /** In ms. */
+  /** The recent scheduling delay, in ms. */
   get recent(): number {
     return this.#samples[OUTLIERS]?.delay ?? 0;
   }

@@ -1,4 +1,4 @@
-/** Programs of MariaDB, with the password in a file that only this user can read. */
+/** Runs MariaDB's command-line tools. Passwords are passed in a file that only this user can read. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -7,16 +7,16 @@ import { OperationError } from '../../base/errors.ts';
 import type { Account } from '../accounts.ts';
 
 export interface ToolPlace {
-  /** Where programs are looked for, as in PATH. */
+  /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
-  /** For what is needed for a moment. */
+  /** A folder for temporary files. */
   readonly scratch: string;
 }
 
-/** How much of what a program says is kept, in characters. */
+/** How many characters of a tool's stderr are kept. */
 const KEPT = 4_000;
 
-/** An options file for a client of the server at this socket; gone when `work` has ended. */
+/** Runs `work` with a temporary option file that logs a client in to the server at this socket. */
 export async function withLogin<T>(
   { scratch }: ToolPlace,
   { user, password }: Account,
@@ -40,9 +40,9 @@ export async function withLogin<T>(
   }
 }
 
-/** A program has run and failed. */
+/** A tool exited with an error. */
 export class ToolFailure extends OperationError {
-  /** The end of what it has written to stderr. */
+  /** The tail of its stderr. */
   readonly said: string;
 
   constructor(program: string, said: string) {
@@ -53,11 +53,14 @@ export class ToolFailure extends OperationError {
 
 export interface Tool {
   readonly child: ChildProcess;
-  /** Resolves with what it said, when it has ended well. @throws OperationError with that otherwise */
+  /**
+   * Resolves with the tool's stderr if it succeeds.
+   * @throws OperationError with that output otherwise
+   */
   readonly done: Promise<string>;
 }
 
-/** Starts a program that ends with the signal. */
+/** Starts a tool, which is killed when the signal is aborted. */
 export function startTool(
   [program = '', ...args]: readonly string[],
   { searchPath }: ToolPlace,
@@ -79,7 +82,7 @@ export function startTool(
       throw new OperationError(`${program} could not be run`, { cause });
     },
   );
-  // Whoever asks hears of it.
+  // This prevents an unhandled rejection. A caller that awaits `done` still gets the error.
   done.catch(() => undefined);
   return { child, done };
 }

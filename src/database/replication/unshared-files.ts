@@ -1,6 +1,6 @@
 /**
- * Transactions that only this server had, saved as text before its data is replaced by a copy. A person decides what becomes of
- * them: they are reported until their file is removed.
+ * Saves a server's errant transactions as text before it is re-cloned. The operator decides what to do with them, and
+ * they are reported until the file is removed.
  */
 import { createWriteStream } from 'node:fs';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
@@ -13,9 +13,9 @@ import { serverPaths } from '../single-server.ts';
 import { startTool, type ToolPlace } from './tool.ts';
 import { transactionsIn, unsharedEnd, type Comparison } from './unshared.ts';
 
-/** Between two looks at which files there are; ms. */
+/** The interval between scans of the folder, in ms. */
 const LOOK_INTERVAL = 1_000;
-/** A log that was written at the wrong place need not be in order, and that of a server that was killed may be cut off. */
+/** A binary log with errant transactions may be out of GTID order, and that of a killed server may be truncated. */
 const READER = [
   'mariadb-binlog',
   '--no-defaults',
@@ -29,13 +29,13 @@ export interface UnsharedParts extends ToolPlace {
   readonly folder: string;
   readonly serverId: number;
   readonly log: (line: string) => void;
-  /** Monotonic; ms. */
+  /** A monotonic clock, in ms. */
   readonly clock: () => number;
   readonly signal: AbortSignal;
 }
 
 interface Found {
-  /** The files of the log from that of the first one on. */
+  /** The binary log files, starting with the one that has the first errant transaction. */
   readonly logs: readonly string[];
   readonly gtid: string;
   readonly offset: number;
@@ -53,7 +53,7 @@ export class UnsharedFiles {
     this.#folder = join(parts.folder, 'unshared');
   }
 
-  /** By the last look, so that whoever asks does not wait for a busy disk. */
+  /** This uses the result of the last scan, so that the caller does not wait for a busy disk. */
   get problem(): string | undefined {
     if (this.#parts.clock() - this.#lookedAt > LOOK_INTERVAL) void this.#look();
     if (this.#names.length === 0) return undefined;
@@ -62,8 +62,9 @@ export class UnsharedFiles {
   }
 
   /**
-   * To be called while no server works on the data. A failure is told and holds no copy up: the data itself is kept, too.
-   * @param logged asks the server whose data takes the place of this one's
+   * Saves the errant transactions. The server must not be running. A failure is logged and does not block the clone,
+   * because the old data directory is kept too.
+   * @param logged returns the donor's GTID state
    */
   async save(other: string, logged: () => Promise<string>): Promise<void> {
     const { serverId, log, signal } = this.#parts;
@@ -94,7 +95,7 @@ export class UnsharedFiles {
     return names.toSorted().map((name) => join(data, name));
   }
 
-  /** From the last file back. Undefined when there are none but heartbeats. */
+  /** Searches backwards from the last file. Returns undefined if the only errant transactions are heartbeats. */
   async #find(logs: readonly string[], comparison: Comparison): Promise<Found | undefined> {
     let found: Found | undefined;
     for (const [index, file] of [...logs.entries()].toReversed()) {

@@ -1,27 +1,27 @@
 /**
- * Which transactions of a server's log another server does not have. Two logs are the same up to some transaction and differ from
- * there on, so these are the end of the log. Pure.
+ * Finds errant transactions: those in one server's binary log that another server lacks. Two logs are identical up to
+ * some transaction and differ from there on, so the errant ones form the tail of the log. Pure.
  */
 import { HEARTBEAT_TABLE } from '../accounts.ts';
 
 export interface LoggedTransaction {
   readonly gtid: string;
-  /** Where it begins in its file; bytes. */
+  /** The byte offset at which it starts in its file. */
   readonly offset: number;
-  /** A row of Holdfast's own, which means nothing to the application. */
+  /** It is one of Holdfast's heartbeats, which mean nothing to the application. */
   readonly isHeartbeat: boolean;
 }
 
 export interface Comparison {
-  /** The `server_id` of the server whose log it is. */
+  /** The `server_id` of the server whose log is examined. */
   readonly serverId: number;
-  /** Of the other one: for each server that has written, its last GTID there; with commas between them. */
+  /** The other server's GTID state: the last GTID of each writer, separated by commas. */
   readonly logged: string;
 }
 
 const HEARTBEAT = `Table_map: \`${HEARTBEAT_TABLE.replace('.', '`.`')}\``;
 
-/** @param lines what mariadb-binlog prints of one file */
+/** @param lines the output of mariadb-binlog for one file */
 export async function* transactionsIn(
   lines: AsyncIterable<string> | Iterable<string>,
 ): AsyncGenerator<LoggedTransaction> {
@@ -38,7 +38,7 @@ export async function* transactionsIn(
   if (last !== undefined) yield last;
 }
 
-/** Each event has a line with its offset, and then one with its kind. */
+/** Each event has a line with its offset, followed by a line with its type. */
 function partsOf(line: string): { at: string | undefined; gtid: string | undefined; isHeartbeat: boolean } {
   const [, event = ''] = /^#\d{6} [^\t]* end_log_pos [^\t]*\t(.*)/.exec(line) ?? [];
   return {
@@ -49,8 +49,8 @@ function partsOf(line: string): { at: string | undefined; gtid: string | undefin
 }
 
 /**
- * Whether the other server lacks it. One whose data is a copy knows no writer from before that: what came from such a writer is
- * taken for shared, and what this server wrote itself is not.
+ * Returns whether the other server lacks this transaction. A clone knows no writers from before it was taken, so a
+ * transaction from an unknown writer counts as shared, unless this server wrote it.
  */
 export function isUnshared(gtid: string, { serverId, logged }: Comparison): boolean {
   const [domain, writer, sequence] = gtid.split('-');
@@ -59,12 +59,12 @@ export function isUnshared(gtid: string, { serverId, logged }: Comparison): bool
   return known.every((one) => Number(one.split('-')[2]) < Number(sequence));
 }
 
-/** The end of one file of the log. */
+/** The errant tail of one binary log file. */
 export interface UnsharedEnd {
   readonly first: LoggedTransaction | undefined;
-  /** Without heartbeats. */
+  /** The number of errant transactions, not counting heartbeats. */
   readonly count: number;
-  /** Nothing in the file is shared, so the end may begin in an earlier one. */
+  /** The file has no shared transaction, so the tail may begin in an earlier file. */
   readonly isWhole: boolean;
 }
 

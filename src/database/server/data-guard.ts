@@ -1,6 +1,6 @@
 /**
- * Keeps a single server from working on data that is not the latest of its database, and keeps the stamp of that data and the record
- * up to date. The stamp is always written first, so a crash never leaves a record that is ahead of the right data.
+ * Prevents a single server from using data that is not its database's latest, and keeps the stamp and the record up to
+ * date. The stamp is always written first, so a crash never leaves the record ahead of the correct data.
  */
 import { randomUUID } from 'node:crypto';
 import { rm, stat } from 'node:fs/promises';
@@ -13,7 +13,7 @@ import { serverPaths } from '../single-server.ts';
 import { nextStamp, singleMismatch } from './data-record.ts';
 import { isRunning, type ServerProcess } from './server-process.ts';
 
-/** How often `poll` is to be called. */
+/** The interval at which `poll` must be called. */
 export const GUARD_INTERVAL_MS = 1_000;
 
 export interface RecordStore {
@@ -35,15 +35,15 @@ interface Seen {
   readonly stamp: DataStamp | undefined;
 }
 
-/** What is known of one run of the server. */
+/** What is known about one run of the server. */
 interface Run {
   lsn?: string | undefined;
-  /** Of the system tablespace that it has open. */
+  /** The inode of the system tablespace that it has open. */
   inode?: bigint | undefined;
   isFenced?: true;
 }
 
-/** What the history file of a Galera member says in place of a history. */
+/** The content of a Galera member's history file. */
 const GALERA_HISTORY = 'galera';
 const LSN = "SHOW GLOBAL STATUS LIKE 'Innodb_lsn_current'";
 
@@ -51,34 +51,37 @@ export class DataGuard {
   readonly #parts: GuardParts;
   #run: Run = {};
   #last: Promise<unknown> = Promise.resolve();
-  /** Why the server must not work on the data, by the last check. */
+  /** Why the server must not use the data, as of the last check. */
   mismatch: string | undefined;
-  /** The last record that was written here. */
+  /** The last record that this guard wrote. */
   record: DataStamp | undefined;
 
   constructor(parts: GuardParts) {
     this.#parts = parts;
   }
 
-  /** Whether the server may be started. Changes no file. */
+  /** Returns whether the server may be started. It changes no file. */
   async check(): Promise<boolean> {
     await this.#inTurn(() => this.#look());
     return this.mismatch === undefined;
   }
 
-  /** Call it when the data directory is there and the server is about to start. @throws OperationError for a mismatch */
+  /**
+   * Stamps the data. Call it when the data directory exists and the server is about to start.
+   * @throws OperationError on a mismatch
+   */
   async beforeStart(): Promise<void> {
     await this.#inTurn(async () => {
       const seen = await this.#look();
       if (this.mismatch !== undefined) throw new OperationError(this.mismatch);
       await this.#advance(seen);
-      // No member has what is written from now on.
+      // No other member will have the writes made from now on.
       await rm(historyFile(this.#parts.folder), { force: true });
       this.#run = {};
     });
   }
 
-  /** Makes a snapshot of the running server older than the data that it has left. */
+  /** Advances the stamp, so that a snapshot taken while the server ran counts as older than the data that it left. */
   async afterStop(): Promise<void> {
     await this.#inTurn(async () => {
       const seen = await this.#look();
@@ -86,14 +89,16 @@ export class DataGuard {
     });
   }
 
-  /** Counts the epoch up while the data changes, and notices data that is lost or replaced under the running server. */
+  /**
+   * Increments the epoch while the data changes, and detects data that is lost or replaced under the running server.
+   */
   async poll(): Promise<void> {
     const { process, query } = this.#parts;
     const run = this.#run;
     const isUp = (): boolean =>
       run === this.#run && isRunning(process.life) && process.life?.readyAt !== undefined;
     if (!isUp()) return;
-    // A server that does not answer may take writes all the same.
+    // A server that does not respond may still be accepting writes.
     const lsn = await query(LSN).then(JSON.stringify, () => undefined);
     await this.#inTurn(async () => {
       if (isUp()) await this.#follow(run, lsn);
@@ -107,12 +112,13 @@ export class DataGuard {
   async #follow(run: Run, lsn: string | undefined): Promise<void> {
     const seen = await this.#look();
     if (this.mismatch !== undefined) return;
-    // The data was accepted or put back. A clean shutdown would write into files that it has not opened.
+    // The data was accepted or restored. A clean shutdown would write into files that this server did not open.
     if (run.isFenced === true || isPending(seen)) return this.#parts.process.signal('SIGKILL');
     const { ino } = await stat(join(serverPaths(this.#parts.folder).data, 'ibdata1'), { bigint: true });
     run.inode ??= ino;
     if (ino !== run.inode) {
-      // A copy has taken the place of the files that the server writes to, so it falls behind whatever its stamp says.
+      // A copy has replaced the files that the server writes to, so the copy is falling behind, whatever its stamp
+      // says.
       await this.#writeRecord(nextStamp(seen.record, seen.stamp, randomUUID()));
       await this.#look();
     } else if (lsn === undefined || lsn !== run.lsn) await this.#advance(seen);
@@ -135,7 +141,7 @@ export class DataGuard {
       await writeStamp(this.#parts.folder, next);
       await this.#writeRecord(next);
     } catch (error) {
-      // A server on a full disk has to start, so that rows can be deleted. The stamp that it has stays valid.
+      // A server on a full disk must still start, so that rows can be deleted. Its existing stamp stays valid.
       const isFull = errorCode(error) === 'ENOSPC';
       if (!isFull || stamp?.isSingle !== true || stamp.history !== next.history) throw error;
     }
@@ -153,7 +159,7 @@ export class DataGuard {
   }
 }
 
-/** A person has accepted the data, and no server has been started on it since. */
+/** Returns whether the operator has accepted the data and no server has started on it since. */
 function isPending({ record, stamp }: Seen): boolean {
   return record?.isAccepted === true && record.history !== stamp?.history;
 }

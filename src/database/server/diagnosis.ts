@@ -1,16 +1,16 @@
-/** What is wrong with MariaDB, in a sentence that says what to do, from what it wrote. Pure. */
+/** Turns MariaDB's error log into a message that says what is wrong and what to do. Pure. */
 
-/** How it ended, and the end of what it has written. */
+/** How the server exited, and the tail of its log. */
 export interface ServerExit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly log: string;
 }
 
-/** As a former primary that ended in the middle of a migration. */
+/** This happens to a former primary that crashed in the middle of a migration. */
 export const CANNOT_TAKE_BACK = "it can't take back a change of the schema that nobody has acknowledged";
 
-/** Looked for in this order: a cause before what follows from it. */
+/** The patterns are tried in order, so a cause comes before its consequences. */
 const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
   [
     /No space left on device|\berrno: 28\b|\berror 28\b|\bOS error: 28\b|Disk is full|Disk full/i,
@@ -40,11 +40,11 @@ const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
   ],
 ];
 
-/** Errors that only follow from others. */
+/** Errors that are only consequences of other errors. */
 const consequences =
   /^(?:Aborting|Plugin '\w+' registration as|Unknown\/unsupported storage engine|Could not open mysql\.plugin|Failed to initialize plugins|\S+: Error on close of)/;
 
-/** Why it ended by itself, with its own most telling words. */
+/** Explains an unexpected exit, and quotes the most relevant line of the log. */
 export function diagnose({ code, signal, log }: ServerExit): string {
   const how =
     signal === null ? `MariaDB ended with exit code ${code ?? 0}` : `MariaDB was ended by ${signal}`;
@@ -66,11 +66,11 @@ function errorsOf(log: string): string[] {
     .filter((line) => !consequences.test(line));
 }
 
-/** Below both, the volume is as good as full: a share of it, and bytes. */
+/** A volume is nearly full when its free space is below both this fraction and this number of bytes. */
 const fullShare = 0.05;
 const fullBytes = 512 * 1_048_576;
 
-/** Sizes of a file system in bytes. */
+/** The sizes of a file system, in bytes. */
 export interface Volume {
   readonly size: number;
   readonly free: number;
@@ -78,7 +78,7 @@ export interface Volume {
   readonly used: number;
 }
 
-/** What to say of a volume that is full or nearly so: MariaDB goes on, but can't write any more. */
+/** Returns a message if the volume is full or nearly full. MariaDB then keeps running but cannot write. */
 export function volumeProblem({ size, free }: Pick<Volume, 'size' | 'free'>): string | undefined {
   if (free >= fullBytes || free >= size * fullShare) return undefined;
   const megabytes = (bytes: number): number => Math.round(bytes / 1_048_576);

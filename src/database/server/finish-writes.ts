@@ -1,6 +1,6 @@
 /**
- * Finishes what a server with a log of writes had half done when it ended by itself: only with that log is it known which writes
- * count. A server that is to go on without one would not even start.
+ * Runs crash recovery with the binary log enabled, before a server continues without one. Only that log shows which
+ * prepared transactions committed, and without it the server would not even start.
  */
 import { existsSync } from 'node:fs';
 import { open, readFile, writeFile } from 'node:fs/promises';
@@ -8,13 +8,13 @@ import { join } from 'node:path';
 import { startTool, type ToolPlace } from '../replication/tool.ts';
 import { offlineServer } from './offline-server.ts';
 
-/** How the log is named; see `replicationLines`. */
+/** The base name of the binary log. See `replicationLines`. */
 const LOG = 'binlog';
-/** Where the first event of a log has its flags, and the one that says that nobody has closed it. */
+/** The offset of the flags in a binary log's first event, and the flag that marks a log that was not closed. */
 const FLAGS_AT = 21;
 const IN_USE = 1;
 
-/** @param data of a server that does not run */
+/** @param data the data directory of a server that is not running */
 export async function finishWrites(data: string, place: ToolPlace, signal: AbortSignal): Promise<void> {
   if (!(await isHalfDone(data))) return;
   const ending = join(place.scratch, 'end.sql');
@@ -36,7 +36,7 @@ async function isHalfDone(data: string): Promise<boolean> {
   const file = await open(join(data, last));
   try {
     const { bytesRead, buffer } = await file.read(Buffer.alloc(1), 0, 1, FLAGS_AT);
-    // One that ends before that was just being begun.
+    // A shorter file was just being created when the server crashed.
     return bytesRead === 0 || ((buffer[0] ?? 0) & IN_USE) !== 0;
   } finally {
     await file.close();

@@ -1,8 +1,8 @@
-/** A server that works on data for a moment, and that nobody can reach. */
+/** A short-lived server for maintenance work, which accepts no connections. */
 import { requireProgram } from '../../base/programs.ts';
 import type { ToolPlace } from '../replication/tool.ts';
 
-/** The program with its arguments. */
+/** Returns the program and its arguments. */
 export function offlineServer(data: string, { searchPath, scratch }: ToolPlace): string[] {
   return [
     requireProgram('mariadbd', searchPath),
@@ -11,7 +11,7 @@ export function offlineServer(data: string, { searchPath, scratch }: ToolPlace):
     `--tmpdir=${scratch}`,
     '--skip-networking',
     '--socket=',
-    // From 11.4 on it would make a certificate first, which takes seconds.
+    // From 11.4 on it would first generate a certificate, which takes seconds.
     '--skip-ssl',
     '--innodb-buffer-pool-size=32M',
     ...(process.getuid?.() === 0 ? ['--user=root'] : []),

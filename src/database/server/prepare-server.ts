@@ -1,4 +1,4 @@
-/** All that a server needs before it is started: its data, made the first time, and files with its options and accounts. */
+/** Prepares a server's start: initializes its data the first time, and writes its option and account files. */
 import { writeFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { requireProgram } from '../../base/programs.ts';
@@ -13,18 +13,18 @@ import type { ServerCommand } from './server-process.ts';
 import { claimData, programVersion, type Version } from './server-version.ts';
 import { volumeOf } from './volume.ts';
 
-/** What stays the same. With a `bindAddress` its accounts may come from elsewhere. */
+/** The settings that never change. With a `bindAddress`, accounts may log in from other hosts. */
 export type ServerPlace = Pick<SingleServerOptions, 'folder' | 'scratch' | 'socketPath' | 'bindAddress'> & {
-  /** Where programs are looked for, as in PATH. */
+  /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
 };
 
-/** What may differ from one start to the next; accounts also while it runs. */
+/** The settings that may change between starts. The accounts may also change while the server runs. */
 export type WantedServer = Pick<SingleServerOptions, 'port' | 'memory' | 'replication' | 'galera'> & {
   readonly accounts: DatabaseAccounts;
 };
 
-/** @throws UserError when the server is not installed, or older than the last one that worked on the data */
+/** @throws UserError if MariaDB is not installed, or is older than the version that last used the data */
 export async function prepareServer(
   place: ServerPlace,
   wanted: WantedServer,
@@ -44,13 +44,13 @@ export async function prepareServer(
     ...place,
     ...wanted,
     volumeSize,
-    // From the data folder, in which the server stands: so it finds it also once all have been moved.
+    // The path is relative to the data directory, so that it keeps working if the folder is moved.
     temporary: relative(data, temporary),
     runsAsRoot: process.getuid?.() === 0,
   });
   await writeFile(paths.defaults, defaultsFile, { mode: 0o600 });
   const accounts = accountsSql(wanted.accounts, hostsOf(place));
-  // One line more of the file: each server has accounts of its own.
+  // Each Galera server has its own accounts, so these statements are not replicated.
   const own = wanted.galera === undefined ? '' : `${NOT_SHARED};\n`;
   // A connection keeps the privileges on the database that it started with, so they are narrowed before the first one is accepted.
   const routines = [...routinesSql(wanted.accounts.database, hostsOf(place)), FOLLOW_TABLES];
@@ -58,10 +58,10 @@ export async function prepareServer(
   return { command: { program, args, port: wanted.port }, version };
 }
 
-/** In a Galera cluster: what follows on this connection is done at this server only. */
+/** On Galera, this keeps the session's later statements local to this server. */
 export const NOT_SHARED = 'SET SESSION wsrep_on = OFF';
 
-/** From where its accounts may come. */
+/** Returns the hosts from which accounts may log in. */
 export function hostsOf({ bindAddress }: ServerPlace): AccountHosts {
   return bindAddress === undefined ? ownMachine : anywhere;
 }

@@ -1,9 +1,9 @@
-/** The procedures that every server of Holdfast's own has. */
+/** The stored procedures that every Holdfast-managed server has. */
 import type { AccountHosts } from '../accounts.ts';
 import { erasureSql } from '../erasure.ts';
 import { tableRightsSql } from '../table-rights.ts';
 
-/** One statement a line, for the administrator. */
+/** Returns single-line statements, which the administrator must run. */
 export function routinesSql(database: string, hosts: AccountHosts): string[] {
   return [...tableRightsSql(database, hosts), ...erasureSql(hosts)];
 }

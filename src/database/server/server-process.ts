@@ -1,30 +1,30 @@
-/** What a supervisor of a MariaDB needs of the place where the server runs. */
+/** The interface through which a supervisor controls the MariaDB process, on a machine or in a pod. */
 
-/** The last life of a server. Times are in ms, as the supervisor's clock tells them. */
+/** The server's most recent run. Times are in ms on the supervisor's clock. */
 export interface ServerLife {
-  /** When it first answered. */
+  /** When it first responded. */
   readonly readyAt?: number | undefined;
   readonly exitedAt?: number | undefined;
-  /** How it ended, for people. */
+  /** How it exited, as a message for the user. */
   readonly exit?: string | undefined;
-  /** Deaths in a row without a stable life. */
+  /** The number of consecutive exits without a stable run in between. */
   readonly failures: number;
 }
 
 export interface ServerCommand {
   readonly program: string;
   readonly args: readonly string[];
-  /** Where it will listen. */
+  /** The port that it will listen on. */
   readonly port: number;
 }
 
 /**
- * On a machine the process outlives its supervisor: the next one finds it in `life`, and goes on with it. In a pod it
- * dies with its agent, and there is no life to begin with.
+ * On a machine the process outlives its supervisor, and the next supervisor adopts it through `life`. In a pod it dies
+ * with its agent, so `life` starts out undefined.
  */
 export interface ServerProcess {
   readonly life: ServerLife | undefined;
-  /** @throws when there is no process then */
+  /** @throws if the process could not be started */
   start(command: ServerCommand): Promise<void>;
   signal(signal: 'SIGTERM' | 'SIGKILL'): void;
   noteReady(at: number): Promise<void>;

@@ -1,21 +1,22 @@
-/** How a server is, and whether it is to be started, from what is known of its last life. Pure. */
+/** Derives a server's state, and whether it should be started, from its most recent run. Pure. */
 import { restartsIn, stateAfterEnd } from '../../base/backoff.ts';
 import type { ServerLife } from './server-process.ts';
 
 /**
- * - `absent`: it is to be started
- * - `starting`: it has not answered yet, or its next start is not due yet
- * - `unready`: it has answered before
- * - `failed`: it has ended more than once in a row, and its next start is not due yet
+ * The states other than `ready` are:
+ * - `absent`: the server should be started.
+ * - `starting`: it has not responded yet, or is waiting for its restart.
+ * - `unready`: it responded before, but no longer does.
+ * - `failed`: it has exited more than once in a row, and is waiting for its restart.
  */
 export interface ServerState {
   readonly state: 'absent' | 'starting' | 'ready' | 'unready' | 'failed';
   readonly problem?: string;
-  /** Of one that has ended: how long until its next start, in ms. */
+  /** For a server that has exited, the time until its restart, in ms. */
   readonly startsIn?: number;
 }
 
-/** @param answer what it says while it runs, once it was asked */
+/** @param answer the result of the last probe, if there has been one */
 export function serverState(
   life: ServerLife | undefined,
   answer: ServerState | undefined,

@@ -1,6 +1,6 @@
 /**
- * Looks after one MariaDB of Holdfast's own, wherever it runs: starts it, asks whether it answers, keeps its accounts as
- * they are wanted, and ends it. `observe` says when it is to be started; whoever has the supervisor does that.
+ * Supervises one Holdfast-managed MariaDB server on either platform: starts it, probes it, keeps its accounts in the
+ * desired state, and stops it. `observe` says when it should be started, and the caller then calls `start`.
  */
 import { mkdir } from 'node:fs/promises';
 import { createConnection } from 'mysql2/promise';
@@ -23,16 +23,16 @@ export interface SupervisorParts {
   readonly process: ServerProcess;
   readonly place: ServerPlace;
   readonly wanted: () => Promise<WantedServer>;
-  /** Called when the data directory is there, just before the process is started. */
+  /** Called when the data directory exists, just before the process is started. */
   readonly beforeStart?: () => Promise<void>;
-  /** In ms, from a moment that does not change while the server lives. */
+  /** A clock in ms whose origin does not change while the server runs. */
   readonly clock: () => number;
   readonly onChange: () => void;
-  /** Lets go of the server, which is not ended by that. */
+  /** Stops supervising, and leaves the server running. */
   readonly signal: AbortSignal;
 }
 
-/** How long an answer, and one statement that changes accounts, may take; ms. */
+/** The timeouts of a probe and of one account statement, in ms. */
 const ANSWER_TIMEOUT = 2_000;
 const CHANGE_TIMEOUT = 10_000;
 const POLL = 20;
@@ -42,18 +42,20 @@ export class ServerSupervisor {
   #watch: ServerWatch | undefined;
   #starting: Promise<void> | undefined;
   #failedStart: ServerLife | undefined;
-  /** What the server has; not known of one that another supervisor has started. */
+  /** The server's active settings. They are unknown if another supervisor started it. */
   #given: WantedServer | undefined;
-  /** The tables to which services have been given their rights; not known of a server that has just started. */
+  /**
+   * The fingerprint of the tables for which services have been granted privileges. It is unknown right after a start.
+   */
   #tables: string | undefined;
-  /** Of the program that was to be started last. */
+  /** The MariaDB version at the most recent start attempt. */
   version: Version | undefined;
 
   constructor(parts: SupervisorParts) {
     this.#parts = parts;
   }
 
-  /** Those that the running server has, once it has answered. */
+  /** The accounts of the running server, once it has responded. */
   get accounts(): DatabaseAccounts | undefined {
     const { life } = this.#parts.process;
     return isRunning(life) && life?.readyAt !== undefined ? this.#given?.accounts : undefined;
@@ -66,12 +68,15 @@ export class ServerSupervisor {
     return serverState(this.#failedStart ?? process.life, this.#watch?.state, clock());
   }
 
-  /** Something else is wanted: it is ready once it has that. */
+  /** Called when the desired settings change. The server is ready again once it has them. */
   change(): void {
     this.#watch?.beginAnew();
   }
 
-  /** Starts the server, unless it runs. @throws as `prepareServer` and the process */
+  /**
+   * Starts the server unless it is running.
+   * @throws the errors of `prepareServer` and of the process
+   */
   async start(): Promise<void> {
     const { process, clock } = this.#parts;
     if (this.#starting !== undefined || isRunning(process.life)) return;
@@ -88,11 +93,11 @@ export class ServerSupervisor {
     }
   }
 
-  /** Ends the server cleanly; by force after `within` ms, or once `hurry` is aborted. */
+  /** Shuts the server down cleanly, and kills it after `within` ms or once `hurry` is aborted. */
   async stop(within: number, hurry: AbortSignal): Promise<void> {
     const { process } = this.#parts;
     await this.#starting?.catch(() => undefined);
-    // A member that still starts may hang at SIGTERM, and has taken no writes yet.
+    // A member that is still starting may hang on SIGTERM, and has accepted no writes yet.
     const { galera, replication } = this.#given ?? {};
     const starts = (galera ?? replication) !== undefined && process.life?.readyAt === undefined;
     if (isRunning(process.life)) process.signal(starts ? 'SIGKILL' : 'SIGTERM');
@@ -103,7 +108,10 @@ export class ServerSupervisor {
     }
   }
 
-  /** Runs a statement as the administrator. @returns its rows. @throws when the server does not answer */
+  /**
+   * Runs a statement as the administrator and returns its rows.
+   * @throws if the server does not respond
+   */
   async query(sql: string): Promise<unknown> {
     const { accounts, port } = this.#given ?? (await this.#parts.wanted());
     return carryOut(connectionUrl({ ...accounts.admin, host: '127.0.0.1', port }), [sql]);
@@ -111,7 +119,7 @@ export class ServerSupervisor {
 
   async #start(): Promise<void> {
     const { process, place, signal } = this.#parts;
-    // One that has run goes on with what it had when what is wanted can't be had.
+    // If the desired settings cannot be read, a server that has run before restarts with its previous ones.
     const wanted = await this.#parts.wanted().catch((error: unknown) => {
       if (this.#given === undefined) throw error;
       return this.#given;
@@ -145,7 +153,7 @@ export class ServerSupervisor {
     return { state: 'ready', ...(await this.#followAccounts(url)) };
   }
 
-  /** Brings the running server to the accounts that are wanted now, and these to the tables that there are. */
+  /** Reconciles the running server's accounts, and their privileges on the current tables. */
   async #followAccounts(url: string): Promise<Pick<ServerState, 'problem'>> {
     const { wanted, place, onChange } = this.#parts;
     try {
@@ -175,11 +183,11 @@ export class ServerSupervisor {
   }
 }
 
-/** @param isFirst it has not answered since its start */
+/** @param isFirst the server has not responded since it started */
 function withoutAnswer(answer: DatabaseAnswer & { answers: false }, isFirst: boolean): ServerState {
-  // That nobody listens yet is no news of a server that starts.
+  // A starting server is expected not to listen yet.
   if (isFirst && !answer.refused) return { state: 'unready' };
-  // It serves those that it has.
+  // The server still serves its existing connections.
   if (answer.isFull)
     return { state: 'ready', problem: 'all its connections are taken: let each service open fewer' };
   return { state: 'unready', problem: `MariaDB does not answer: ${answer.reason}` };
@@ -190,7 +198,7 @@ async function carryOut(url: string, statements: readonly string[]): Promise<unk
   const connection = await createConnection(connectionOptions(url));
   connection.on('error', () => undefined);
   try {
-    // Each of several servers has accounts of its own.
+    // Each member has its own accounts, so these statements are not replicated.
     await connection.query('SET SESSION sql_log_bin = 0');
     let rows: unknown;
     for (const sql of statements) rows = await timedQuery(connection, { sql, timeout: CHANGE_TIMEOUT });
@@ -201,7 +209,6 @@ async function carryOut(url: string, statements: readonly string[]): Promise<unk
   }
 }
 
-/** What went wrong, and what the program said that was run for it. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message;

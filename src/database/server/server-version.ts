@@ -1,6 +1,6 @@
 /**
- * Which MariaDB may work on a data folder: an older one than the last can damage it, so it is not even
- * started. MariaDB itself notices only some of these cases.
+ * Prevents a MariaDB downgrade. An older server can damage the data, so it is not started at all. MariaDB itself
+ * detects only some of these cases.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -17,22 +17,22 @@ const askMs = 20_000;
 
 const markFile = 'mariadb-version';
 
-/** Files that MariaDB's own tools leave in a data folder, old and new name. */
+/** The version files that MariaDB's own tools leave in a data directory, under their old and new names. */
 const toolFiles = ['mysql_upgrade_info', 'mariadb_upgrade_info'];
 
-/** What `mariadbd --version` and MariaDB's own files begin with; none when it isn't there. */
+/** Extracts the version from `mariadbd --version` or from a version file. Returns undefined if there is none. */
 export function parseVersion(text: string): Version | undefined {
   return /\d+\.\d+\.\d+/.exec(text)?.[0];
 }
 
-/** Negative when the series of `a` (its first two numbers) is older than that of `b`. */
+/** Returns a negative number if the series of `a` (major and minor version) is older than that of `b`. */
 export function compareSeries(a: Version, b: Version): number {
   const [major = 0, minor = 0] = a.split('.').map(Number);
   const [otherMajor = 0, otherMinor = 0] = b.split('.').map(Number);
   return major - otherMajor || minor - otherMinor;
 }
 
-/** The version of the program. */
+/** Runs the program to get its version. */
 export async function programVersion(program: string): Promise<Version> {
   const { stdout } = await promisify(execFile)(program, ['--no-defaults', '--version'], { timeout: askMs });
   const version = parseVersion(stdout.replace(/^.*\bVer\b/, ''));
@@ -41,8 +41,8 @@ export async function programVersion(program: string): Promise<Version> {
 }
 
 /**
- * Notes in `folder` that `version` works on the data in its subfolder `data` from now on.
- * @throws UserError when a newer series has done so
+ * Records in `folder` that `version` now uses the data in its `data` subfolder.
+ * @throws UserError if a newer series has used it
  */
 export async function claimData(folder: string, version: Version): Promise<void> {
   const files = [join(folder, markFile), ...toolFiles.map((name) => join(folder, 'data', name))];

@@ -1,14 +1,14 @@
-/** Asks a server how it is: often until it answers for the first time, then every second. */
+/** Probes a server: frequently until it first responds, and then every second. */
 import { isDeepStrictEqual } from 'node:util';
 import { sleep } from '../../base/sleep.ts';
 import type { ServerState } from './server-state.ts';
 
-/** Pauses between questions; ms. The last is the longest that a timer takes. */
+/** The intervals between probes, in ms. The last is the longest delay that a timer supports. */
 const STARTING_INTERVAL = 30;
 const INTERVAL = 1_000;
 const FOR_EVER = 2 ** 31 - 1;
 
-/** Asks once whether it is ready or not. Undefined: there is nobody to ask, until the watch begins anew. */
+/** Probes once. Undefined means that no server is running, and pauses probing until the watch is reset. */
 export type Ask = (signal: AbortSignal) => Promise<ServerState | undefined>;
 
 export class ServerWatch {
@@ -18,7 +18,7 @@ export class ServerWatch {
   #hasAnswered = false;
   #question = new AbortController();
 
-  /** @param signal ends the questions */
+  /** @param signal stops the probing */
   constructor(ask: Ask, onChange: () => void, signal: AbortSignal) {
     this.#ask = ask;
     this.#onChange = onChange;
@@ -26,12 +26,12 @@ export class ServerWatch {
     void this.#keepAsking(signal);
   }
 
-  /** By its last answer. */
+  /** The state according to the last probe. */
   get state(): ServerState {
     return this.#state;
   }
 
-  /** It is another server now, or something else is wanted of it: what it has said does not count any more. */
+  /** Discards earlier results, because the server was restarted or its desired settings changed. */
   beginAnew(): void {
     this.#state = { state: 'starting' };
     this.#hasAnswered = false;

@@ -1,8 +1,8 @@
-/** Whether tables have come or gone, without asking the server: each is a file in the folder of its database. */
+/** Detects created and dropped tables without querying the server. Each table is a file in its database's folder. */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** Another text as soon as any database of the server in `data` has a table, view or sequence more or less. */
+/** Returns a fingerprint that changes when any database in `data` gains or loses a table, view or sequence. */
 export async function tablesMark(data: string): Promise<string> {
   const entries = await readdir(data, { withFileTypes: true });
   const folders = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);

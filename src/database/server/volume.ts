@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises';
 import type { Volume } from './diagnosis.ts';
 
-/** None when it can't be asked, which the server notices by itself. */
+/** Returns the sizes of the folder's file system, or undefined on an error, which the server will report by itself. */
 export async function volumeOf(folder: string): Promise<Volume | undefined> {
   try {
     const { bsize, blocks, bfree, bavail } = await statfs(folder);

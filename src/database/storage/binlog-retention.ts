@@ -5,7 +5,7 @@ const MIB = 1_048_576;
 /** The logs take at most these shares of the volume, and of the space that everything else leaves. */
 const VOLUME_SHARE = 1 / 5;
 const ROOM_SHARE = 1 / 3;
-/** Even on a full volume the logs keep the size of this many files, so that a replica can restart without a clone. */
+/** Even on a full volume this many files' worth of logs is kept, so that a replica can restart without a clone. */
 const FILES_ALWAYS_KEPT = 2;
 const FILES_PER_VOLUME = 200;
 /** Agents read the last files from start to end after a crash, so those must stay small. */
@@ -16,7 +16,7 @@ export interface Binlog {
   readonly size: number;
 }
 
-/** The size at which a binary log is rotated. Only whole files can be purged. */
+/** Returns the size at which a binary log is rotated. Only whole files can be purged. */
 export function binlogFileSize(volumeSize: number): number {
   const size = Math.floor(volumeSize / FILES_PER_VOLUME / MIB) * MIB;
   return Math.min(Math.max(size, MIB), LARGEST_FILE);

@@ -1,4 +1,4 @@
-/** Keeps a member's binary logs within their share of the volume, and warns when the volume fills up all the same. */
+/** Keeps a member's binary logs within their share of the volume, and warns if the volume still fills up. */
 import { readFile, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
@@ -33,7 +33,7 @@ export class DiskWatch {
     const volume = await volumeOf(folder);
     this.warnings = volumeWarnings(volume);
     if (volume === undefined || topology() !== 'replication') return;
-    // There are none before the first start, and a clone or a purge may remove them at any moment.
+    // There are no logs before the first start, and a clone or a purge may remove them at any moment.
     const logs = await binlogsIn(serverPaths(folder).data).catch(() => []);
     const oldest = oldestBinlogToKeep(logs, volume);
     if (oldest !== undefined) await this.#purgeTo(oldest);
@@ -57,7 +57,10 @@ export class DiskWatch {
   }
 }
 
-/** Reads the files, oldest first. `SHOW BINARY LOGS` would need a connection, and a lock that waiting commits hold. */
+/**
+ * Lists the binary logs from the file system, oldest first. `SHOW BINARY LOGS` would need a connection, and a lock that
+ * waiting commits hold.
+ */
 export async function binlogsIn(data: string): Promise<Binlog[]> {
   const index = await readFile(join(data, 'binlog.index'), 'utf8');
   const names = index.split('\n').flatMap((path) => (path === '' ? [] : [basename(path)]));

@@ -12,7 +12,7 @@ const SMALLEST = 64 * MIB;
 /** Galera scans the whole file when it starts after a crash. */
 const LARGEST = 512 * MIB;
 
-/** In bytes. Pure. */
+/** Returns the gcache size for a volume, in bytes. Pure. */
 export function gcacheSize(volumeSize: number): number {
   const size = Math.floor((volumeSize * VOLUME_SHARE) / SMALLEST) * SMALLEST;
   return Math.min(Math.max(size, SMALLEST), LARGEST);

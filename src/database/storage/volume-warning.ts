@@ -2,7 +2,7 @@ import type { Volume } from '../server/diagnosis.ts';
 
 const WARN_AT_PERCENT = 80;
 
-/** What to tell of a volume that is filling up, or nothing. The percentage is the one that `df` shows. Pure. */
+/** Returns a warning if the volume is filling up. The percentage is the one that `df` shows. Pure. */
 export function volumeWarnings(volume: Volume | undefined): string[] {
   if (volume === undefined) return [];
   const percent = Math.ceil((100 * volume.used) / (volume.used + volume.free));

@@ -5,12 +5,13 @@
  */
 
 /**
- * One line of SQL for a session that writes no binary log, best run before the server accepts clients. It does nothing
+ * One line of SQL for a session with the binary log off, best run before the server accepts clients. It does nothing
  * without a MEMORY table, or on Galera, whose servers have no binary log.
  *
- * It opens each one, because the first session to do so after a start logs a TRUNCATE, which on a replica is an errant
- * transaction. And it lets the replica skip rows that are missing or duplicate, until the next restart. MariaDB has that
- * setting only for all tables. A replication filter is no alternative: it would also skip the ALTER TABLE that fixes the table.
+ * It opens each MEMORY table, because the first session to do so after a start logs a TRUNCATE, which on a replica is
+ * an errant transaction. It also lets the replica skip missing or duplicate rows until the next restart. MariaDB has
+ * that setting only for all tables. A replication filter is no alternative: it would also skip the ALTER TABLE that
+ * fixes the table.
  */
 export const TOLERATE_MEMORY_TABLES = [
   'BEGIN NOT ATOMIC',
@@ -29,7 +30,7 @@ interface Session {
   run(...statements: readonly string[]): Promise<void>;
 }
 
-/** Leaves the session as it was. */
+/** Runs `TOLERATE_MEMORY_TABLES` and restores the session's settings. */
 export async function tolerateMemoryTables(session: Session): Promise<void> {
   await session.run(
     'SET @logs = @@SESSION.sql_log_bin, SESSION sql_log_bin = 0',

@@ -3,8 +3,8 @@ import { hexText } from '../accounts.ts';
 import type { Table } from './table-safety.ts';
 
 /**
- * Its rows have `name`, `engine` and `hasKey`. It selects only what the server reads from the definition files. Opening a
- * MEMORY table for its statistics could write a TRUNCATE to the binary log.
+ * Returns a query for `name`, `engine` and `hasKey`. It selects only what the server reads from the definition files,
+ * because opening a MEMORY table for its statistics could write a TRUNCATE to the binary log.
  */
 export function tablesQuery(database: string): string {
   const schema = `TABLE_SCHEMA = ${hexText(database)}`;
@@ -16,7 +16,7 @@ export function tablesQuery(database: string): string {
   );
 }
 
-/** Sorted by name. */
+/** Converts the query's rows to tables, sorted by name. */
 export function tablesIn(rows: readonly Readonly<Record<string, unknown>>[]): Table[] {
   return rows
     .map(({ name, engine, hasKey }) => ({

@@ -8,7 +8,10 @@ import type { ServerSession } from '../replication/server-session.ts';
 /** How long the application may queue behind the request for a table's lock. */
 const LOCK_WAIT_SECONDS = 1;
 
-/** On the primary, in a session that is closed afterwards. It rejects when a table is busy, and can then be repeated. */
+/**
+ * Rewrites one table's rows. Call it on the primary, in a session that is closed afterwards. It rejects if the table is
+ * busy, and can then be retried.
+ */
 export async function resendMemoryTable(
   session: ServerSession,
   database: string,

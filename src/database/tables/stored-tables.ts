@@ -39,7 +39,10 @@ export async function storedTables(data: string, database: string, place: ToolPl
 
 const SYSTEM_FOLDERS = new Set(['mysql', 'performance_schema', 'sys']);
 
-/** Of every database but the server's own, because the name of a folder is an encoded form of the database's. */
+/**
+ * Copies the definition files of every non-system database, because a folder's name is an encoded form of its
+ * database's name.
+ */
 async function copyDefinitions(data: string, copy: string): Promise<void> {
   await mkdir(copy);
   for (const entry of await readdir(data, { withFileTypes: true })) {

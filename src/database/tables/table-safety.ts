@@ -7,7 +7,7 @@ import { quotedName } from '../accounts.ts';
 
 export interface Table {
   readonly name: string;
-  /** As the server spells it, such as `InnoDB` or `MEMORY`. */
+  /** The engine as the server spells it, such as `InnoDB` or `MEMORY`. */
   readonly engine: string;
   /** It has a primary key, or a unique key of NOT NULL columns that the server uses as one. */
   readonly hasKey: boolean;
@@ -17,16 +17,19 @@ export interface TableProblem {
   readonly table: string;
   /** The lint rule, by which a migration can also allow it. */
   readonly rule: 'unsafe-engine' | 'no-primary-key';
-  /** A migration may not introduce it, and it stops a change to the topology. A table that exists only gets a warning. */
+  /**
+   * A migration may not introduce this problem, and it blocks a change to the topology. An existing table only gets a
+   * warning.
+   */
   readonly isRefused: boolean;
   readonly message: string;
-  /** SQL. */
+  /** The SQL statement that fixes it. */
   readonly fix: string;
 }
 
 const LOST_AT_FAILOVER = 'Galera does not replicate its rows, so a failover or switchover loses them';
 
-/** What the server means by its error 4165. */
+/** Explains the server's error 4165. */
 export const GALERA_REFUSAL =
   'Galera accepts only InnoDB tables: create the table with ENGINE=InnoDB, or first convert it with ALTER TABLE … ENGINE=InnoDB';
 
@@ -62,7 +65,9 @@ function engineRisk(engine: string, topology: SeveralServers): string {
     : 'it is not transactional, so a crash can leave the servers with different rows';
 }
 
-/** Whether each server may have other rows in a table of this engine, which converting it does not repair. */
+/**
+ * Returns whether a table of this engine may have different rows on each server, which converting it does not repair.
+ */
 export function hasLocalRows(engine: string, topology: SeveralServers): boolean {
   return topology === 'galera' ? engine !== 'InnoDB' : engine === 'MEMORY';
 }
@@ -74,7 +79,9 @@ export function describeProblem({ message, fix }: TableProblem): string {
 /** More would push everything else out of `status`. */
 const MOST_WARNINGS = 10;
 
-/** What a member reports about the tables that it has. A replica leaves to the primary what is the same on every server. */
+/**
+ * Returns a member's warnings about its tables. Only the primary reports problems that are the same on every server.
+ */
 export function tableWarnings(
   tables: readonly Table[],
   { topology, isPrimary }: { readonly topology: SeveralServers; readonly isPrimary: boolean },
@@ -97,12 +104,12 @@ export function tableWarnings(
 
 const IN_A_FILE = " (in a migration file, so that the primary's rows are then copied to the other servers)";
 
-/** Whether a member's warning says that it has rows which the next primary would lack. */
+/** Returns whether a member's warning says that it has rows which the next primary would lack. */
 export function warnsOfLostRows(warning: string): boolean {
   return warning.includes(LOST_AT_FAILOVER);
 }
 
-/** Why a database with these tables can't change to the topology, a line for each table; undefined when it can. */
+/** Returns why these tables block a change to the topology, with one line per table, or undefined if they do not. */
 export function changeRefusal(tables: readonly Table[], topology: SeveralServers): string | undefined {
   const refused = tables.flatMap((table) => tableProblems(table, topology)).filter((one) => one.isRefused);
   if (refused.length === 0) return undefined;
@@ -112,7 +119,7 @@ export function changeRefusal(tables: readonly Table[], topology: SeveralServers
   ].join('\n');
 }
 
-/** A table as SHOW CREATE TABLE prints it, which is one line for each column and key. */
+/** Parses the output of SHOW CREATE TABLE, which has one line for each column and key. */
 export function definedTable(name: string, definition: string): Table {
   const lines = definition.split('\n');
   const [, engine = 'InnoDB'] = /^\) ENGINE=(\w+)/m.exec(definition) ?? [];
@@ -121,7 +128,7 @@ export function definedTable(name: string, definition: string): Table {
   const hasKey = lines.some((line) => {
     if (line.startsWith('  PRIMARY KEY ')) return true;
     const [, columns, options = ''] = UNIQUE_KEY.exec(line) ?? [];
-    // In InnoDB a unique key by hash is a constraint only, and finds no row.
+    // In InnoDB a hash-based unique key is only a constraint, and cannot be used to look up a row.
     if (columns === undefined || options.startsWith(' USING HASH')) return false;
     return (columns.match(NAMES) ?? []).every(isNotNull);
   });
@@ -131,5 +138,5 @@ export function definedTable(name: string, definition: string): Table {
 const NAME = '`(?:[^`]|``)+`';
 const NAMES = new RegExp(NAME, 'g');
 const TEXTS = new RegExp(`${NAME}|'(?:[^'\\\\]|\\\\.)*'`, 'g');
-/** Of whole columns: the server does not use a key of prefixes as the primary key. */
+/** Matches only keys of whole columns, because the server does not use a prefix key as the primary key. */
 const UNIQUE_KEY = new RegExp(`^  UNIQUE KEY ${NAME} \\(((?:${NAME}(?: DESC)?,?)+)\\)(.*)`);

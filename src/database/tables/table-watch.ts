@@ -1,4 +1,7 @@
-/** Follows the tables of a member's server: warns of unsafe ones, and holds back a topology change that they rule out. */
+/**
+ * Watches the tables of a member's server. It warns about unsafe tables, and holds back a topology change that they
+ * rule out.
+ */
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { sleep } from '../../base/sleep.ts';
 import type { UpkeepParts } from '../agent/upkeep-parts.ts';
@@ -13,7 +16,10 @@ import { changeRefusal, tableWarnings, type Table } from './table-safety.ts';
 export interface TableWatchParts extends UpkeepParts {
   readonly database: string;
   readonly isPrimary: () => boolean;
-  /** The state of each other member, undefined where it does not answer. Without it MEMORY tables are not sent again. */
+  /**
+   * Returns each other member's state, or undefined for one that does not respond. Without it MEMORY tables are not
+   * resent.
+   */
   readonly others?: () => Promise<readonly (MemberState | undefined)[]>;
 }
 
@@ -42,13 +48,13 @@ export class TableWatch {
   /** Runs until the signal is aborted, and never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      // What fails here, such as a table that is locked, is tried again at the next poll.
+      // A failure here, such as a locked table, is retried at the next poll.
       if (await this.#refresh()) await this.#resendMemoryTables().catch(() => undefined);
       await sleep(POLL_MS, signal);
     }
   }
 
-  /** Whether the primary may lead a change to this topology. */
+  /** Returns whether the primary may lead a change to this topology. */
   async allows(topology: SeveralServers): Promise<boolean> {
     if (!(await this.#refresh())) return false;
     const refusal = changeRefusal(this.#tables, topology);

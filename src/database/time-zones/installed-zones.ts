@@ -1,4 +1,4 @@
-/** The time zones of this system, for a new server. */
+/** Reads this system's time zones, to load them into a new server. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { offsetChanges } from './offset-changes.ts';
@@ -6,10 +6,10 @@ import { readZoneFile } from './zone-file.ts';
 import type { NamedZone } from './zone-tables.ts';
 
 const FOLDER = '/usr/share/zoneinfo';
-/** The same zones again, and with leap seconds, which MariaDB does not count. */
+/** These folders repeat the same zones, in one case with leap seconds, which MariaDB ignores. */
 const COPIES = /^(?:posix|right)(?:\/|$)/;
 
-/** None where the system has none. */
+/** Returns an empty list if the system has no time zone files. */
 export async function installedZones(): Promise<NamedZone[]> {
   const files = await readdir(FOLDER, { recursive: true, withFileTypes: true }).catch(() => []);
   const names = files
@@ -23,7 +23,7 @@ export async function installedZones(): Promise<NamedZone[]> {
       return isZone ? { name, changes: readZoneFile(content) ?? offsetChanges(name) } : undefined;
     }),
   );
-  // Many differ only in times before those that a server keeps.
+  // Many zones differ only before the range of a TIMESTAMP, so they are merged.
   const alike = Map.groupBy(
     found.filter((zone) => zone !== undefined),
     ({ changes }) => changes.map(({ at, offset }) => `${at} ${offset}`).join(),

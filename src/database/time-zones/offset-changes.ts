@@ -1,18 +1,20 @@
-/** When a time zone changes its offset to UTC, by what this process knows of it. Pure. */
+/** Computes a time zone's UTC offset changes from Node's own time zone data. Pure. */
 
 export interface OffsetChange {
-  /** In s since 1970. */
+  /** The time of the change, in seconds since 1970. */
   readonly at: number;
-  /** From then on, in s. */
+  /** The offset from then on, in seconds. */
   readonly offset: number;
 }
 
-/** The times that a TIMESTAMP can have, in s since 1970. */
+/** The range of a TIMESTAMP, in seconds since 1970. */
 const [first, last] = [0, 2 ** 31 - 1];
-/** No time zone has had two changes within so many seconds that take each other back. */
+/** No time zone has had two changes that cancel each other out within this many seconds. */
 const stepSeconds = 10 * 86_400;
 
-/** When the time zone has changed its offset to UTC, as far as a TIMESTAMP goes; begins long before. */
+/**
+ * Returns the zone's offset changes within the range of a TIMESTAMP. The first entry is dated long before that range.
+ */
 export function offsetChanges(timeZone: string): OffsetChange[] {
   const format = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' });
   const offsetAt = (seconds: number): number =>
@@ -29,7 +31,7 @@ export function offsetChanges(timeZone: string): OffsetChange[] {
   return changes;
 }
 
-/** The first second from which on the offset is that of `to`. */
+/** Finds, by binary search, the first second that has the offset of `to`. */
 function changeBetween(from: number, to: number, offsetAt: (seconds: number) => number): number {
   const after = offsetAt(to);
   let [low, high] = [from, to];

@@ -1,18 +1,18 @@
-/** A file of the system's time zones, in the format TZif (RFC 9636). Pure. */
+/** Parses a system time zone file in the TZif format (RFC 9636). Pure. */
 import type { OffsetChange } from './offset-changes.ts';
 
 const HEADER = 44;
-/** The times that a TIMESTAMP can have, in s since 1970; what was before counts as one offset. */
+/** The range of a TIMESTAMP, in seconds since 1970. All earlier times count as having one offset. */
 const [LONG_BEFORE, FIRST, LAST] = [-(2 ** 31), 0, 2 ** 31 - 1];
 const YEAR = 366 * 86_400;
 
 /**
- * Its changes, as far as a TIMESTAMP goes. Undefined for anything else than such a file, and for one that leaves later
- * changes to a rule at its end.
+ * Returns the offset changes within the range of a TIMESTAMP. Returns undefined if this is not a TZif file, or if it
+ * leaves later changes to a rule in its footer.
  */
 export function readZoneFile(content: Buffer): OffsetChange[] | undefined {
   if (content.toString('latin1', 0, 4) !== 'TZif' || content[4] === 0) return undefined;
-  // The first part has 32-bit times, for readers that know no others.
+  // The first block has 32-bit times for old readers, and is skipped.
   const start = HEADER + sizeOf(content, 0, 4);
   const [times, types] = [content.readUInt32BE(start + 32), content.readUInt32BE(start + 36)];
   const timesAt = start + HEADER;
@@ -36,7 +36,7 @@ export function readZoneFile(content: Buffer): OffsetChange[] | undefined {
   );
 }
 
-/** Of the data behind a header, whose times have so many bytes. */
+/** Returns the size of the data block after a header, given the size of one time value. */
 function sizeOf(content: Buffer, header: number, timeBytes: number): number {
   const [utc = 0, standard = 0, leaps = 0, times = 0, types = 0, characters = 0] = [0, 1, 2, 3, 4, 5].map(
     (index) => content.readUInt32BE(header + 20 + 4 * index),

@@ -1,4 +1,4 @@
-/** The tables from which a MariaDB server knows time zones by name; a new server has them empty. Pure. */
+/** Generates the contents of MariaDB's time zone tables, which are empty on a new server. Pure. */
 import type { OffsetChange } from './offset-changes.ts';
 
 export interface NamedZone {
@@ -8,12 +8,12 @@ export interface NamedZone {
 }
 
 /**
- * The server writes the end of each statement to the disk, so there are few. Before it listens it takes lines of 20,000 bytes
- * at most, and statements of 60,000.
+ * The server syncs to disk after each statement, so there should be few. During bootstrap it accepts lines of at most
+ * 20,000 bytes and statements of at most 60,000.
  */
 const MOST_ROWS = 1_500;
 
-/** SQL that fills them, one statement each, for the database `mysql`. */
+/** Returns the INSERT statements for the `mysql` database. */
 export function timeZoneTables(zones: readonly NamedZone[]): string[] {
   const rows = zones.map(({ names, changes }, index) => {
     const id = index + 1;
