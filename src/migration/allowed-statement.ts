@@ -1,28 +1,27 @@
 /**
- * What can be told of a statement from its words alone, without understanding it: whether it would take the
- * transaction or the connection out of the migrator's hands, whether it only sets the session up, and
- * whether it is one that MariaDB applies wholly or not at all and that shows in the schema.
- * Anything not recognised is taken for the worse.
+ * Classifies a statement by its keywords, without parsing it: whether it would take the transaction or the connection
+ * away from the migrator, whether it only sets up the session, and whether it is atomic DDL that shows in the schema.
+ * Anything that is not recognized gets the less safe classification.
  */
 
 import { tokenAt } from './lexer.ts';
 
 /**
- * Versions as executable comments have them: the oldest server that is supported, and more than the newest one has. A dump
- * begins with a comment for one that there will not be, 999999.
+ * Version numbers as used in executable comments: the oldest supported server, and a number above the newest. A dump
+ * starts with a comment for version 999999, which no server runs.
  */
 const oldestServer = 101_100;
 const newestServer = 900_000;
 
-/** A word, a symbol or something quoted, as it is written. */
+/** A word, a symbol or a quoted token, as written. */
 export interface LeadingToken {
   readonly kind: 'word' | 'symbol' | 'quoted';
   readonly text: string;
-  /** Where it begins in the statement. */
+  /** Its offset in the statement. */
   readonly start: number;
 }
 
-/** The words and symbols of the beginning, without what a server of that version takes for comments. */
+/** Returns the first `count` tokens, skipping what a server of that version treats as comments. */
 export function leadingTokens(sql: string, count: number, server = newestServer): LeadingToken[] {
   const tokens: LeadingToken[] = [];
   let position = 0;
@@ -36,7 +35,7 @@ export function leadingTokens(sql: string, count: number, server = newestServer)
   return tokens;
 }
 
-/** The same in upper case, `?` for what is quoted. */
+/** Like `leadingTokens`, but returns upper-case text, with `?` for each quoted token. */
 export function leadingWords(sql: string, count: number, server = newestServer): string[] {
   return leadingTokens(sql, count, server).map(({ kind, text }) =>
     kind === 'quoted' ? '?' : text.toUpperCase(),
@@ -44,9 +43,8 @@ export function leadingWords(sql: string, count: number, server = newestServer):
 }
 
 /**
- * Where the content of an executable comment begins, which may have the number of the least version that runs it;
- * or where the comment ends, when the server does not run it. MariaDB leaves out what is for versions that only MySQL
- * has.
+ * Returns where an executable comment's content starts, after its optional minimum version. If the server would skip
+ * the comment, it returns the comment's end. MariaDB skips comments for versions that only MySQL has.
  */
 function afterHintStart(
   sql: string,
@@ -63,7 +61,7 @@ function afterHintStart(
 const transactionWords =
   /^(?:COMMIT|ROLLBACK|SAVEPOINT|RELEASE|XA|START TRANSACTION|BEGIN(?! NOT)|SET (?:SESSION |LOCAL )?TRANSACTION)\b/;
 
-/** What a migration leaves out, by the first words of the statement, and why. */
+/** The statements that a migration must not contain, by their first words, with the reason. */
 const refused: readonly (readonly [words: RegExp, why: string])[] = [
   [
     transactionWords,
@@ -92,7 +90,7 @@ const refused: readonly (readonly [words: RegExp, why: string])[] = [
   [/^(?:SOURCE|TEE|SYSTEM)\b/, 'this is a command of the mariadb client, not SQL: leave it out'],
 ];
 
-/** Settings that would take the statement and its entry in the journal apart. */
+/** Variables that would separate a statement from its journal entry. */
 const refusedVariables: ReadonlyMap<string, string> = new Map([
   [
     'AUTOCOMMIT',
@@ -106,20 +104,20 @@ const refusedVariables: ReadonlyMap<string, string> = new Map([
   ['WSREP_ON', 'other nodes would have the journal without the change: leave wsrep_on as it is'],
 ]);
 
-/** How many words of a statement say what it is; settings of variables may be long. */
+/** How many words are needed to classify a statement. A SET may be much longer. */
 const fewWords = 8;
 const settingWords = 200;
 
-/** Why a migration may not hold this statement, on whichever server; none when it may. */
+/** Returns why a migration must not contain this statement on any supported server, or undefined if it may. */
 export function refusal(sql: string): string | undefined {
   return refusalOn(newestServer, sql) ?? refusalOn(oldestServer, sql) ?? countingRefusal(sql);
 }
 
 const counting = /\b(ROW_COUNT|FOUND_ROWS)\s*\(/i;
-/** What has a body, in which these functions tell of the statement before them. */
+/** These statements have a body, inside which the functions refer to the body's previous statement. */
 const bodies = new Set(['BEGIN', 'CREATE', 'ALTER']);
 
-/** Between two statements the journal is written, and that is what these functions would tell of. */
+/** Rejects ROW_COUNT() and FOUND_ROWS(), which would report on the journal write between two statements. */
 function countingRefusal(sql: string): string | undefined {
   if (!counting.test(sql) || bodies.has(leadingWords(sql, 1)[0] ?? '')) return undefined;
   const words = leadingWords(sql, Number.POSITIVE_INFINITY).join(' ');
@@ -142,13 +140,13 @@ function refusalOn(server: number, sql: string): string | undefined {
     .find((why) => why !== undefined);
 }
 
-/** `SET STATEMENT name = value FOR statement` is that statement. */
+/** Strips the prefix from `SET STATEMENT name = value FOR statement`. */
 function withoutPrefix(words: readonly string[]): readonly string[] {
   const end = words.indexOf('FOR');
   return words[1] === 'STATEMENT' && end !== -1 ? words.slice(end + 1) : words;
 }
 
-/** Names of the variables of the server that a SET changes, of any scope; a name in backticks is not seen. */
+/** Returns the system variables that a SET assigns, in any scope. It misses names in backticks. */
 function assignedVariables(words: readonly string[]): string[] {
   return words
     .slice(1)
@@ -159,37 +157,42 @@ function assignedVariables(words: readonly string[]): string[] {
     );
 }
 
-/** Whether it sets variables or the role of the session, which a new connection has to be told again. */
+/** Returns whether the statement sets session variables or the role, which a new connection must repeat. */
 export function setsSession(sql: string): boolean {
   const [first, second] = leadingWords(sql, 2);
   return first === 'SET' && !['GLOBAL', 'PASSWORD', 'DEFAULT', 'STATEMENT'].includes(second ?? '');
 }
 
-/** Whether it does no more than that, so that it may be sent a second time. Some settings are refused inside a transaction. */
+/**
+ * Returns whether it does nothing else, so that it can safely be sent twice. Some settings are refused inside a
+ * transaction.
+ */
 export function isPlainSetting(sql: string): boolean {
   return setsSession(sql) && !sql.includes('(');
 }
 
 const dataWords = new Set(['DELETE', 'INSERT', 'REPLACE', 'UPDATE']);
 
-/** Whether it changes rows and can't commit by itself: the server refuses that to the functions and triggers that it calls. */
+/**
+ * Returns whether the statement is DML. It cannot commit implicitly, because the server forbids that in the functions
+ * and triggers that it calls.
+ */
 export function isDataChange(sql: string): boolean {
   return dataWords.has(leadingWords(sql, 1)[0] ?? '');
 }
 
 /**
- * Whether the statement needs what an earlier one left in the connection: a user variable, or the result of
- * LAST_INSERT_ID(), FOUND_ROWS() or ROW_COUNT(). A word inside a string counts too: better one too many.
+ * Returns whether the statement depends on session state: a user variable, LAST_INSERT_ID(), FOUND_ROWS() or
+ * ROW_COUNT(). A match inside a string counts too, since a false positive is harmless.
  */
 export function readsSession(sql: string): boolean {
   return /(?<![@\w`'"])@[`'"\w$.]|\b(?:LAST_INSERT_ID|FOUND_ROWS|ROW_COUNT)\s*\(/i.test(sql);
 }
 
 /**
- * Whether MariaDB applies it wholly or not at all, whatever is killed, *and* the schema is another one
- * afterwards (or the statement had nothing to do): since 10.6 CREATE, DROP, ALTER and RENAME of one object.
- * Not so, or not known: dropping or renaming several at once, CREATE OR REPLACE, CREATE TABLE ... SELECT, and
- * what moves the data of partitions.
+ * Returns whether the statement is crash-safe atomic DDL that also changes the schema (or has nothing to do). Since
+ * MariaDB 10.6 that covers CREATE, DROP, ALTER and RENAME of one object. It excludes dropping or renaming several
+ * objects, CREATE OR REPLACE, CREATE TABLE ... SELECT, and statements that move partition data.
  */
 export function isAtomicSchemaChange(sql: string): boolean {
   const verb = leadingWords(sql, 1)[0] ?? '';

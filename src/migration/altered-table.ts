@@ -1,4 +1,7 @@
-/** Which table a statement alters, by its words; whether its structure then changes only the server knows. Pure. */
+/**
+ * Finds the table that a statement alters, from its text. Only the server knows whether the structure really changes.
+ * Pure.
+ */
 
 import { leadingWords } from './allowed-statement.ts';
 import { tokenAt } from './lexer.ts';
@@ -8,20 +11,20 @@ const alterations =
 const optimisations = /^OPTIMIZE (?:LOCAL |NO_WRITE_TO_BINLOG )?TABLES?\b/;
 const fewWords = 5;
 
-/** Whether it is an ALTER TABLE, or what the server takes for one. */
+/** Returns whether it is an ALTER TABLE, or a statement that the server treats as one. */
 export function altersTable(sql: string): boolean {
   return alterations.test(leadingWords(bareStatement(sql), fewWords).join(' '));
 }
 
-/** Whether it is an OPTIMIZE TABLE, which writes a table anew as it is. */
+/** Returns whether it is an OPTIMIZE TABLE, which rebuilds a table without changing it. */
 export function optimisesTable(sql: string): boolean {
   return optimisations.test(leadingWords(bareStatement(sql), fewWords).join(' '));
 }
 
-/** Words between the one that a table stands behind and its name. */
+/** Words that may come between the keyword and the table name. */
 const fillers = new Set(['IF', 'EXISTS']);
 
-/** The name of the table, without its database and without quotes; none for other statements. */
+/** Returns the table's name without its database or quotes, or undefined for other statements. */
 export function alteredTable(sql: string): string | undefined {
   const anchor = anchorOf(sql);
   if (anchor === undefined) return undefined;
@@ -33,14 +36,14 @@ export function alteredTable(sql: string): string | undefined {
   return name?.replaceAll(/[`"]/g, '');
 }
 
-/** The word that the table stands behind. */
+/** Returns the keyword that precedes the table name. */
 function anchorOf(sql: string): RegExp | undefined {
   if (optimisesTable(sql)) return /^TABLES?$/i;
   if (!altersTable(sql)) return undefined;
   return leadingWords(bareStatement(sql), 1)[0] === 'ALTER' ? /^TABLE$/i : /^ON$/i;
 }
 
-/** What `SET STATEMENT name = value FOR statement` runs; any other statement as it is. */
+/** Returns the inner statement of `SET STATEMENT name = value FOR statement`, and any other statement unchanged. */
 export function bareStatement(sql: string): string {
   if (leadingWords(sql, 2).join(' ') !== 'SET STATEMENT') return sql;
   for (let position = 0; position < sql.length;) {
@@ -52,7 +55,7 @@ export function bareStatement(sql: string): string {
   return sql;
 }
 
-/** So many words are enough to reach the name. */
+/** This many words are enough to reach the table name. */
 const mostWords = 20;
 
 function wordsOf(sql: string): string[] {
@@ -68,7 +71,7 @@ function wordsOf(sql: string): string[] {
 const choice = /\bALGORITHM\s*=?\s*'?(COPY|INPLACE|NOCOPY|INSTANT|DEFAULT)\b/i;
 const setting = /\balter_algorithm\s*=\s*'?(\w+)/i;
 
-/** The way of altering a table that the statement chooses itself, in upper case: no setting of the session has a say then. */
+/** Returns the ALTER algorithm that the statement itself chooses, in upper case. It overrides the session's setting. */
 export function chosenAlgorithm(sql: string): string | undefined {
   const bare = bareStatement(sql);
   const prefix = sql.slice(0, sql.length - bare.length);

@@ -1,11 +1,12 @@
-/** Work of another program on the schema, done while no migrator is at work. */
+/** Runs another program's schema changes while no migrator is running. */
 import { lockWishes, type RunOptions } from './run.ts';
 import { holdLocks } from './locks.ts';
 import { withTarget } from './with-target.ts';
 
 /**
- * Takes the locks that migrators take, and calls `work`. @throws what `work` throws; OperationError when another migrator is
- * at work for too long, or the database does not answer
+ * Takes the migration locks and calls `work`.
+ * @throws what `work` throws, and OperationError if another migrator holds the locks for too long or the database does
+ * not respond
  */
 export async function amongMigrators<Result>(
   options: Omit<RunOptions, 'set'>,

@@ -1,14 +1,14 @@
 /**
- * What a backslash in a string means is decided by sql_mode. Files are split with the usual meaning, before
- * any server is asked; on a server whose own sql_mode gives it another one, only a file that sets sql_mode
- * itself says what its backslashes are. Pure.
+ * The meaning of a backslash in a string depends on sql_mode. Files are split with the default meaning, before any
+ * server is contacted. On a server whose sql_mode changes that meaning, a file with backslashes must set sql_mode
+ * itself. Pure.
  */
 
 import { tokenAt } from './lexer.ts';
 import type { MigrationFile } from './migration-set.ts';
 import { choosesEscapes } from './sql-mode.ts';
 
-/** Each first statement of a file that `sqlMode`, the server's own, would read otherwise, in sentences. */
+/** Returns a message for each file's first statement that the server's `sqlMode` would read differently. */
 export function unclearBackslashes(files: readonly MigrationFile[], sqlMode: string): string[] {
   const modes = sqlMode.split(',');
   const mode = ['NO_BACKSLASH_ESCAPES', 'ANSI_QUOTES'].find((name) => modes.includes(name));
@@ -27,7 +27,7 @@ export function unclearBackslashes(files: readonly MigrationFile[], sqlMode: str
   });
 }
 
-/** Whether a backslash stands between two of `quotes`. */
+/** Returns whether a string delimited by one of `quotes` contains a backslash. */
 function hasBackslash(sql: string, quotes: string): boolean {
   for (let position = 0; position < sql.length;) {
     const { kind, end } = tokenAt(sql, position);

@@ -1,14 +1,14 @@
-/** Views that refer to what is no longer there: the server changes a table under them without a word. */
+/** Finds views that refer to objects which no longer exist. The server changes a view's tables without any warning. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { refusalNumber } from '../database/server-error.ts';
 import { reasonOf } from './connect.ts';
 import { quoted } from './own-tables.ts';
 
-/** Unknown column, table, routine; a view without one of them, or without the account that it reads as. */
+/** Errors for an unknown column, table or routine, for a view that lacks one of them, and for a missing definer. */
 const missingErrors = new Set([1054, 1146, 1305, 1356, 1449]);
 
-/** What the server says of each view that can't be read, by its name. Reads no rows. */
+/** Returns the server's error for each unreadable view, by view name. It reads no rows. */
 export async function brokenViews(connection: Connection, database: string): Promise<Map<string, string>> {
   const [views] = await connection.query<RowDataPacket[]>(
     'SELECT TABLE_NAME AS name FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ?',
@@ -22,7 +22,10 @@ export async function brokenViews(connection: Connection, database: string): Pro
   return broken;
 }
 
-/** Sends a statement. @returns what the server says is missing for it; nothing when it refuses it for another reason */
+/**
+ * Runs a statement.
+ * @returns the server's error if an object is missing, and undefined for any other outcome
+ */
 export async function missing(connection: Connection, sql: string): Promise<string | undefined> {
   try {
     await connection.query(sql);

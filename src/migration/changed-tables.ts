@@ -1,12 +1,12 @@
 /**
- * Which tables a text of SQL may change, as it names them. Pure. The server is not asked: an account need not see what a
- * trigger of somebody else writes to. In doubt a table is named.
+ * Finds the tables that SQL text may modify. It does not query the server, because an account may not see what another
+ * account's trigger writes to. When in doubt, a table is included. Pure.
  */
 
 export interface ChangedTable {
-  /** None when the text names none, empty when it puts the name together. */
+  /** Absent if the text names no database, and empty if it builds the name dynamically. */
   readonly database?: string;
-  /** Or a routine of another database, which may change any there. */
+  /** This may also be a routine in another database, which may modify any table there. */
   readonly table: string;
 }
 
@@ -17,17 +17,17 @@ const modifiers = '(?:(?:LOW_PRIORITY|DELAYED|HIGH_PRIORITY|QUICK|IGNORE|INTO|TA
 const strings = /'[^'\\]*(?:\\[^][^'\\]*)*'/g;
 const comments = /--\s[^\n]*|#[^\n]*|\/\*(?!M?!)[^]*?\*\/|\/\*M?!\d*|\*\//g;
 const filled = new RegExp(`\\b(?:INSERT|REPLACE|INTO|CALL)\\s+${modifiers}${table}`, 'gi');
-/** Between these words tables are listed and joined, of which any may be the changed one. */
+/** Between these keywords, tables are listed and joined, and any of them may be the modified one. */
 const changing = /(?<!\b(?:KEY|FOR|ON)\s+)\bUPDATE\s[^;]*?\bSET\b|\bDELETE\s[^;]*?(?:\bWHERE\b|;|$)/gi;
 const listed = new RegExp(
   `(?:\\b(?:UPDATE|DELETE|FROM|JOIN|USING)\\s+${modifiers}|,\\s*)\\(*\\s*${table}`,
   'gi',
 );
 const calledElsewhere = new RegExp(`(?<database>${name})(?<dot>\\s*\\.\\s*)(?<table>${name})\\s*\\(`, 'gi');
-/** Looked for first, as a text may have megabytes, and this takes a tenth of the time. */
+/** A pre-check that is ten times faster, since the text may have megabytes. */
 const mayCall = new RegExp(`\\.\\s*${name}\\s*\\(`);
 
-/** `before` is what ran before it in its file: a text that it executes may have been put together there. */
+/** @param before the file's earlier statements, which may have built the text that this one executes */
 export function changedTables(sql: string, before: readonly string[] = []): ChangedTable[] {
   const text = sql.replaceAll(strings, "''").replaceAll(comments, ' ');
   const found = [
@@ -39,7 +39,7 @@ export function changedTables(sql: string, before: readonly string[] = []): Chan
   return [...found.map(tableOf), ...executed];
 }
 
-/** The tables behind FROM and JOIN in the definition of a view, which are changed through it. */
+/** Returns the tables after FROM and JOIN in a view's definition, which are modified through the view. */
 export function viewedTables(query: string): ChangedTable[] {
   return [...query.matchAll(new RegExp(`\\b(?:FROM|JOIN)\\s*\\(*\\s*${table}`, 'gi'))].map(tableOf);
 }
@@ -49,13 +49,13 @@ const defining = new RegExp(
   'i',
 );
 
-/** What a statement makes, alters or drops, if it does; the first of several. */
+/** Returns the first object that a statement creates, alters or drops, if any. */
 export function definedObject(sql: string): ChangedTable | undefined {
   const found = defining.exec(sql.replaceAll(strings, "''").replaceAll(comments, ' '));
   return found ? tableOf(found) : undefined;
 }
 
-/** Pieces of a statement that is put together, one behind the other. */
+/** Concatenates all string literals, as the pieces of a dynamically built statement. */
 function textInStrings(texts: readonly string[]): string {
   return texts
     .flatMap((sql) => sql.match(strings) ?? [])

@@ -1,45 +1,46 @@
 /**
- * What a statement may change in other databases, itself or by the triggers, routines and views of its own. Pure. The
- * fingerprint of a database says nothing of that, and what has no transactions there outlives a rollback.
+ * Finds what a statement may modify in other databases, directly or through its own database's triggers, routines and
+ * views. The schema fingerprint does not cover other databases, and a non-transactional change there survives a
+ * rollback. Pure.
  */
 
 import { changedTables, definedObject, viewedTables, type ChangedTable } from './changed-tables.ts';
 import type { Schema } from './fingerprint.ts';
 
 export interface TableElsewhere {
-  /** Empty when it is not known which. */
+  /** Empty if the database is unknown. */
   readonly database: string;
   readonly table: string;
 }
 
-/** What has to be known to say what a statement comes to. */
+/** The context that is needed to find what a statement can reach. */
 export interface Reach {
-  /** Its own. */
+  /** The statement's own database. */
   readonly database: string;
   readonly schema: Schema;
-  /** What ran before it in its file. */
+  /** The file's earlier statements. */
   readonly before: readonly string[];
 }
 
-/** Columns of fingerprint.ts that are SQL. */
+/** These match the SQL-valued fields of the definitions that fingerprint.ts builds. */
 const body = /^(?:ACTION_STATEMENT|ROUTINE_DEFINITION): ([^]*?)\n(?:ACTION_TIMING|IS_DETERMINISTIC): /m;
 const query = /^VIEW_DEFINITION: ([^]*?)\nCHECK_OPTION: /m;
 const triggered = /^EVENT_OBJECT_TABLE: (.*)$/m;
 
-/** The tables of other databases that the statement may change. */
+/** Returns the tables in other databases that the statement may modify. */
 export function changesElsewhere(sql: string, { database, schema, before }: Reach): TableElsewhere[] {
   const called = calledBy(sql, schema).flatMap((text) => changedTables(text));
   return outside(behindViews([...changedTables(sql, before), ...called], schema, database), database);
 }
 
-/** The object of another database that the statement makes, alters or drops, such as `log.entries`. */
+/** Returns the object in another database that the statement creates, alters or drops, such as `log.entries`. */
 export function definesElsewhere(sql: string, database: string): string | undefined {
   const defined = definedObject(sql);
   const [found] = defined ? outside([defined], database) : [];
   return found && `${found.database}.${found.table}`;
 }
 
-/** What triggers and routines run when the statement does. */
+/** Returns the bodies of the triggers and routines that the statement runs. */
 function calledBy(sql: string, schema: Schema): string[] {
   const waiting = new Map(schema);
   const called: string[] = [];
@@ -57,11 +58,11 @@ function calledBy(sql: string, schema: Schema): string[] {
   return called;
 }
 
-/** Adds the tables that are changed through views of `own`. */
+/** Adds the tables that are modified through views in the database `own`. */
 function behindViews(tables: readonly ChangedTable[], schema: Schema, own: string): ChangedTable[] {
   const found = [...tables];
   const seen = new Set<string>();
-  // The list grows while it is gone through.
+  // The list grows during the iteration.
   for (const { database, table } of found) {
     if (seen.has(table) || !isOwn(database, own)) continue;
     seen.add(table);
@@ -70,7 +71,7 @@ function behindViews(tables: readonly ChangedTable[], schema: Schema, own: strin
   return found;
 }
 
-/** Whether an object of the schema leads a statement that comes to it into another database. */
+/** Returns whether using this schema object can modify another database. */
 export function leadsElsewhere(object: string, definition: string, database: string): boolean {
   const tables = object.startsWith('view ')
     ? viewedTables(query.exec(definition)?.[1] ?? '')
@@ -89,7 +90,7 @@ function wordsOf(text: string): ReadonlySet<string> {
   return new Set(text.toLowerCase().match(/[\w$\u0080-\uFFFF]+/g));
 }
 
-/** Those of `tables` that belong to another database than `own`. */
+/** Returns those `tables` that belong to a database other than `own`. */
 export function outside(tables: readonly ChangedTable[], own: string): TableElsewhere[] {
   return tables.flatMap(({ database, table }) =>
     database === undefined || isOwn(database, own) || /^(?:NEW|OLD)$/i.test(database)

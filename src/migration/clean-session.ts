@@ -1,6 +1,6 @@
 /**
- * Every file finds the session as the first one did, as if the run began with it: the protocol's reset ends settings,
- * variables, temporary tables and prepared statements, whatever they are called. Roles it leaves, and locks it takes away.
+ * Gives every file the same fresh session as the first one. The protocol's reset clears settings, variables, temporary
+ * tables and prepared statements. It keeps the role and releases all locks, so both need extra handling.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -14,7 +14,7 @@ export class CleanSession {
   readonly settings: SessionSettings;
   readonly #target: Target;
   readonly #beside: ConnectionBeside;
-  /** As SET ROLE takes it. */
+  /** The original role, quoted for SET ROLE. */
   readonly #role: string;
 
   private constructor(
@@ -28,7 +28,7 @@ export class CleanSession {
     this.#role = role;
   }
 
-  /** Sets up a connection that has just been made. */
+  /** Sets up a newly opened connection. */
   static async begin(target: Target, beside: ConnectionBeside): Promise<CleanSession> {
     const { connection } = target;
     const settings = await readSession(connection);
@@ -36,7 +36,10 @@ export class CleanSession {
     return new CleanSession(target, beside, { settings, role: await currentRole(connection) });
   }
 
-  /** Brings the connection back to that. To be called with the lock of migrators, which nobody else gets meanwhile. */
+  /**
+   * Resets the session to that state. The caller must hold the migration lock, and no other migrator can take it
+   * meanwhile.
+   */
   async renew(): Promise<void> {
     const { connection } = this.#target;
     await lendLock({ ...this.#target, other: await this.#beside.connection() }, () => connection.reset());

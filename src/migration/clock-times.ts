@@ -1,15 +1,15 @@
 /**
- * When files were applied whose statements may come out otherwise at another time, as a table for the current month does. On a
- * shadow they find that time again. Pure.
+ * Finds when time-dependent files were applied, such as one that creates a table for the current month. The shadow
+ * replays them at that time. Pure.
  */
 
 import type { JournalRow } from './journal-row.ts';
 import type { MigrationFile } from './migration-set.ts';
 
-/** In s since 1970, by version. */
+/** Times in seconds since 1970, by version. */
 export type ClockTimes = ReadonlyMap<string, number>;
 
-/** Longer statements are data. */
+/** Longer statements are assumed to be data. */
 const mostCharacters = 20_000;
 const clock = /\b(?:NOW|CURDATE|CURRENT_\w+|LOCALTIME\w*|SYSDATE|UNIX_TIMESTAMP|UTC_\w+)\b/i;
 
@@ -20,7 +20,7 @@ export function clockTimes(files: readonly MigrationFile[], rows: readonly Journ
   return new Map(times.map(({ version, startedAt }) => [version, startedAt.getTime() / 1_000]));
 }
 
-/** A statement that is put together in the file, or a routine that may do so. */
+/** Returns whether the file builds dynamic SQL and uses the clock, or calls a routine that might. */
 function dependsOnClock({ statements }: MigrationFile): boolean {
   const texts = statements.map(({ sql }) => sql).filter((sql) => sql.length < mostCharacters);
   return (

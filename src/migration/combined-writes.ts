@@ -1,7 +1,7 @@
 /**
- * Several writes in one round trip: a compound statement, which the server prepares once and which means the same
- * whatever a migration sets for the session. The server ends it at the first write that fails, or that changes no row
- * where it has to change one: nothing behind that is executed.
+ * Sends several writes in one round trip as a compound statement. The server prepares it once, and no session setting
+ * of a migration can change its meaning. It stops at the first write that fails or that misses a row which it must
+ * change.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -10,27 +10,28 @@ import { errorNumber } from '../database/server-error.ts';
 export interface Write {
   readonly sql: string;
   readonly values: readonly (string | number | null)[];
-  /** It has to change one row. Otherwise the transaction is rolled back, and what this returns is thrown. */
+  /**
+   * If set, the write must change exactly one row. Otherwise the transaction is rolled back and this error is thrown.
+   */
   readonly otherwise?: () => Error;
 }
 
-/** How a transaction begins, also where a migration has made the session read only. */
+/** Starts a transaction, even if a migration has made the session read-only. */
 export const begin: Write = { sql: 'START TRANSACTION READ WRITE', values: [] };
-/** How it ends. */
 export const commit: Write = { sql: 'COMMIT', values: [] };
 
-/** Added to the index of a write it is the number of the error of one that has changed no row; no number of MariaDB's. */
+/** The error number for a write that changed no row is this plus the write's index. MariaDB does not use this range. */
 const unchanged = 31_000;
 
-/** Stands for a text in a write, whatever character set a migration has chosen for the session. */
+/** A placeholder for text that works whatever character set a migration has chosen for the session. */
 export const textPlace = 'CONVERT(UNHEX(?) USING utf8mb4)';
 
-/** The value of such a place. */
+/** Encodes the value for such a placeholder. */
 export function textValue(text: string): string {
   return Buffer.from(text).toString('hex');
 }
 
-/** Makes them in order. Rejects with the error of the first that fails; what it was in stays open. */
+/** Runs the writes in order. It rejects with the first error, and leaves the transaction open. */
 export async function writeAtOnce(connection: Connection, writes: readonly Write[]): Promise<void> {
   const values = writes.flatMap((write) => write.values);
   try {

@@ -1,10 +1,10 @@
 /**
- * Follows the words of one statement to know whether it is inside the body of a routine, trigger or event,
- * where the delimiter also ends the statements of the body. It counts BEGIN, CASE and END, and understands
- * nothing else; what it can't follow ends as a statement that begins with an inner word, which is told.
+ * Tracks whether the splitter is inside the body of a routine, trigger or event, where a semicolon ends only an inner
+ * statement. It just counts BEGIN, CASE and END. If it gets a body wrong, the next statement starts with an inner
+ * keyword, which is reported.
  */
 
-/** Words that can't start a statement: there a compound statement has been cut in two. */
+/** Keywords that cannot start a statement. Finding one there means that a compound statement was cut in two. */
 const innerWords = new Set([
   'END',
   'ELSE',
@@ -22,18 +22,20 @@ const innerWords = new Set([
   'FETCH',
 ]);
 
-/** Whether a statement that begins with this word, in upper case, is the rest of another. */
+/** Returns whether a statement that starts with this upper-case word is the remainder of another. */
 export function isInnerWord(word: string): boolean {
   return innerWords.has(word);
 }
 
-/** The words and symbols before a body, with ? for what is quoted. */
+/** Matches the tokens before a body, with `?` for each quoted token. */
 const head =
   /^(?:BEGIN NOT ATOMIC|(?:CREATE(?: OR REPLACE)?|ALTER)(?: DEFINER = [?\w$]+(?: \?)*(?: @ [?\w$]+(?: \?)*| \( \))?)?(?: AGGREGATE)? (?:PROCEDURE|FUNCTION|TRIGGER|EVENT|PACKAGE))$/;
 const headStarts = new Set(['BEGIN', 'CREATE', 'ALTER']);
-/** CREATE OR REPLACE DEFINER = user @ host AGGREGATE FUNCTION and the like end before this many tokens. */
+/**
+ * The longest header, such as CREATE OR REPLACE DEFINER = user @ host AGGREGATE FUNCTION, has fewer tokens than this.
+ */
 const headLength = 16;
-/** After END they close what was not counted when it was opened. */
+/** After END, these keywords close a block that was not counted when it opened. */
 const uncounted = new Set(['IF', 'LOOP', 'WHILE', 'REPEAT', 'FOR']);
 
 export class CompoundBody {
@@ -47,12 +49,12 @@ export class CompoundBody {
     return this.#depth > 0;
   }
 
-  /** Whether further words can change the answer. */
+  /** Whether further tokens can change `isOpen`. */
   get isFollowed(): boolean {
     return this.#isCompound || this.#head !== undefined;
   }
 
-  /** Takes the next word, in upper case, the next symbol, or ? for what is quoted. */
+  /** Takes the next token: an upper-case word, a symbol, or `?` for a quoted token. */
   follow(symbol: string): void {
     const before = this.#previous;
     this.#previous = symbol;

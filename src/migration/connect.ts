@@ -1,6 +1,6 @@
 /**
- * The one connection of a migrator or of a look at its journal. It is made for statements that may take
- * hours: nothing but the caller's signal bounds them.
+ * The main connection of a migrator or a journal reader. Statements may take hours, so only the caller's signal limits
+ * them.
  */
 
 import { connect as openSocket, type Socket } from 'node:net';
@@ -16,26 +16,26 @@ import { readUnusual } from './server-variables.ts';
 export interface Target {
   readonly connection: Connection;
   readonly database: string;
-  /** Ends it at once, also when the server has vanished without a word: what is running rejects. */
+  /** Closes the socket at once, even if the server has vanished. A running query rejects. */
   readonly cut: () => void;
 }
 
-/** How long to wait for a killed statement to end, and for the server's goodbye, in ms. */
+/** How long to wait for a killed statement to stop, and for a graceful close, in ms. */
 const stopTimeoutMs = 5_000;
 const goodbyeMs = 1_000;
 
-/** After this silence the server is asked by TCP whether it is still there, in ms. */
+/** The idle time before TCP keepalive probes start, in ms. */
 const keepAliveMs = 30_000;
 
-/** As a number of rows. */
+/** A value for `sql_select_limit` that means no limit. */
 const noLimit = Number.MAX_SAFE_INTEGER;
 
-/** The server ends the connection of a migrator that has no statement running for so long, in s. */
+/** The server closes a migrator's connection after this many idle seconds. */
 const vanishedSeconds = 30;
 
 /**
- * Connects; `signal` cuts the connection, whatever it does then. Throws `UserError` for a URL without a database, `OperationError` when the server is not there
- * or refuses. The caller ends the connection with `disconnect`.
+ * Connects. Aborting `signal` cuts the connection at any point, and otherwise the caller closes it with `disconnect`.
+ * @throws UserError for a URL without a database, and OperationError if the server is unreachable or rejects the login
  */
 export async function connect(url: string, signal?: AbortSignal): Promise<Target> {
   const { database, host, port } = parseConnectionUrl(url);
@@ -45,7 +45,7 @@ export async function connect(url: string, signal?: AbortSignal): Promise<Target
     );
   }
   signal?.throwIfAborted();
-  // A socket of our own: the library's way to end one waits for the other side.
+  // We create the socket ourselves, because the driver's way of closing it waits for the other side.
   let socket: Socket | undefined;
   const stream = (): Socket =>
     (socket = openSocket({ host, port, keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true }));
@@ -53,11 +53,11 @@ export async function connect(url: string, signal?: AbortSignal): Promise<Target
   signal?.addEventListener('abort', cut, { once: true });
   try {
     const connection = await createConnection({ ...connectionOptions(url), stream });
-    // A lost connection also fails the query that is running, or the next one; there it is handled.
+    // A lost connection also fails the running or the next query, which handles it.
     connection.on('error', () => undefined);
     keepAlive(connection);
     socket?.once('close', () => signal?.removeEventListener('abort', cut));
-    // A server may begin every connection otherwise, and a journal that is read in part would be run again.
+    // The server's defaults may differ, and a partially read journal would make statements run again.
     await connection.query('SET SESSION autocommit = 1, sql_select_limit = ?', [noLimit]);
     return { connection, database: await ownNameOf(connection, database), cut };
   } catch (error) {
@@ -68,30 +68,34 @@ export async function connect(url: string, signal?: AbortSignal): Promise<Target
   }
 }
 
-/** A server with lower_case_table_names has other letters than the URL, and its locks and lists go by those. */
+/**
+ * Returns the server's spelling of the name. With lower_case_table_names it differs from the URL's, and locks and
+ * listings use it.
+ */
 async function ownNameOf(connection: Connection, database: string): Promise<string> {
   if (database === database.toLowerCase()) return database;
   const [[found]] = await connection.query<RowDataPacket[]>('SELECT DATABASE() AS name');
   return String(found?.['name']);
 }
 
-/** Ends the connection in an orderly way where that is still possible. */
+/** Closes the connection, gracefully if that is still possible. */
 export async function disconnect({ connection, cut }: Target): Promise<void> {
   const answered = new AbortController();
   const patience = sleep(goodbyeMs, answered.signal);
-  // It fails when the connection is lost: then there is nothing to end.
+  // This fails if the connection is already lost, which is fine.
   await Promise.race([connection.end().catch(() => undefined), patience]);
   answered.abort();
   cut();
 }
 
-/** Ends the statement that runs on the connection, so that it doesn't go on without its migrator. */
+/** Kills the connection's running statement, so that it does not continue without its migrator. */
 export async function stopStatement(url: string, { connection, cut }: Target): Promise<void> {
   setTimeout(cut, stopTimeoutMs).unref();
   try {
     const other = await connect(url, AbortSignal.timeout(stopTimeoutMs));
     try {
-      // A commit that is killed waits for no replica any more, and neither do those of others in its group.
+      // A killed commit stops waiting for the replica's acknowledgement, and so do the others in its group. So a commit
+      // is never killed.
       const [committing] = await other.connection.query<RowDataPacket[]>(
         `SELECT 1 FROM information_schema.PROCESSLIST
          WHERE ID = ${connection.threadId} AND (STATE = 'Commit' OR STATE LIKE 'Waiting for semi-sync%')`,
@@ -102,19 +106,19 @@ export async function stopStatement(url: string, { connection, cut }: Target): P
       await disconnect(other);
     }
   } catch {
-    // The server is gone or refuses: then only leaving is left.
+    // The server is gone or refuses, so all that is left is to cut the connection.
     cut();
   }
 }
 
-/** What a server or a socket says, never empty. */
+/** Returns the message of a server or socket error. It is never empty. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const code = errorCode(error);
   return error.message === '' ? (code ?? error.name) : error.message;
 }
 
-/** What migrations set most, and needs to be known whatever it is. */
+/** The variables that migrations set most often. They are always saved, whatever their values. */
 const sessionVariables = [
   'sql_mode',
   'foreign_key_checks',
@@ -134,10 +138,11 @@ const sessionVariables = [
 export type SessionSettings = Readonly<Record<string, string | number>>;
 
 /**
- * Reads what a fresh connection has. In addition a schema change that can't get its lock within a second
- * gives up, because every query that comes after it has to wait behind it; no limit of the server ends a
- * statement that takes long; and a migrator that has vanished without a word, with its machine, does not
- * keep the lock for hours.
+ * Reads a fresh connection's settings, and adds the migrator's own:
+ * - A schema change gives up if it cannot get its metadata lock within a second, because every later query queues
+ *   behind it.
+ * - No server limit kills a long statement.
+ * - A migrator whose machine has vanished does not keep the lock for hours.
  */
 export async function readSession(connection: Connection): Promise<SessionSettings> {
   const names = sessionVariables.map((name) => `@@SESSION.${name} AS ${name}`);
@@ -155,7 +160,7 @@ export async function readSession(connection: Connection): Promise<SessionSettin
   };
 }
 
-/** Sets the connection to `settings`, whatever a migration has set. */
+/** Applies `settings` to the connection, overriding whatever a migration has set. */
 export async function restoreSession(connection: Connection, settings: SessionSettings): Promise<void> {
   const assignments = Object.keys(settings).map((name) => `SESSION ${name} = ?`);
   await connection.query(`SET ${assignments.join(', ')}`, Object.values(settings));

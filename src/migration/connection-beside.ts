@@ -1,4 +1,4 @@
-/** A second connection of a migrator, made when it is first needed. No statement of a migration ever runs on it. */
+/** A migrator's second connection, opened on first use. No migration statement ever runs on it. */
 
 import type { Connection } from 'mysql2/promise';
 import { connect, disconnect, type Target } from './connect.ts';
@@ -12,7 +12,7 @@ export class ConnectionBeside implements AsyncDisposable {
     this.#url = url;
   }
 
-  /** @throws OperationError when there can be none */
+  /** @throws OperationError if it cannot be opened */
   async connection(): Promise<Connection> {
     this.#target ??= this.#connect();
     return (await this.#target).connection;
@@ -25,7 +25,7 @@ export class ConnectionBeside implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Whoever has asked for it knows why there is none.
+    // If opening it failed, the caller of `connection` already got the error.
     const target = await this.#target?.catch(() => undefined);
     if (target) await disconnect(target);
   }

@@ -1,12 +1,12 @@
 /**
- * Keeps a statement from altering a large table in a way that stops the application, unless its file allows it.
+ * Prevents a statement from altering a large table in a way that blocks the application, unless its file allows that.
  *
- * Alone, a server copies the table, to which nobody can write meanwhile. The server decides whether it would: with
- * `alter_algorithm` it is told not to, and refuses before it does anything.
+ * Outside Galera, the risk is a table copy, which blocks writes to the table. Setting `alter_algorithm` forbids the
+ * copy, so the server refuses the statement before it does anything.
  *
- * On Galera the change is made on all nodes at one point of the order of writes, and every write of the cluster waits
- * for its end, unless it is instant. There the setting must not be used: the other nodes don't have it, would do what
- * this one refuses, and have another schema from then on. The shadow tells what is instant.
+ * On Galera, DDL runs on all nodes in total order, and blocks every write in the cluster unless it is instant. The
+ * setting must not be used there: the other nodes lack it, would run what this node refuses, and would end up with a
+ * different schema. The shadow determines what is instant instead.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -22,9 +22,9 @@ import { hasLarge, megabyte, readTableSizes, secondsToWrite, type TableSizes } f
 const notSupported = new Set([1845, 1846]);
 
 export interface LargeTables {
-  /** Before the run. */
+  /** The table sizes before the run. */
   readonly sizes: TableSizes;
-  /** From which size on a table is large. */
+  /** A table with more bytes than this is large. */
   readonly fromBytes: number;
 }
 
@@ -36,16 +36,19 @@ export interface GuardedPlace {
 
 export interface GuardedStatement {
   readonly statement: Statement;
-  /** What the shadow says of it. */
+  /** The shadow's prediction for the statement. */
   readonly expected?: Expectation;
 }
 
-/** Instead of a statement that would stop the application; nothing has been done. */
+/** Thrown instead of running a statement that would block the application. Nothing has been changed. */
 class AlterationRefused extends Error {
   readonly errno = 1846;
 }
 
-/** Sends the statement. @throws Error of the server, or why it would stop the application */
+/**
+ * Sends the statement.
+ * @throws the server's error, or an error that says why it would block the application
+ */
 export async function sendGuarded(
   place: GuardedPlace,
   send: () => Promise<unknown>,
@@ -104,7 +107,7 @@ interface LargeTable {
   readonly bytes: number;
 }
 
-/** The table if it is large now: it may have got its name in this run. */
+/** Returns the table if it is large. The size is read again, because the table may have been renamed in this run. */
 async function largeTable(
   { connection, database, large }: GuardedPlace,
   name: string | undefined,

@@ -1,30 +1,31 @@
 /**
- * The parts of a dbmate file that are applied: what stands between each `-- migrate:up` and the `-- migrate:down` after it.
- * Pure. The marks are found as dbmate finds them, by lines (pkg/dbmate/migration.go), without a look at the SQL.
+ * Extracts the parts of a dbmate file that are applied: the text between each `-- migrate:up` and the following `--
+ * migrate:down`. Like dbmate (pkg/dbmate/migration.go), it finds these directives line by line, without parsing the
+ * SQL. Pure.
  */
 
 export interface UpSections {
-  /** The sections, with as many empty lines before and between them as the file has, so that their lines keep their numbers. */
+  /** The up sections, padded with empty lines so that their line numbers match the file. */
   readonly text: string;
-  /** Line and message of what is wrong. */
+  /** The problems that were found. */
   readonly problems: readonly { readonly line: number; readonly message: string }[];
-  /** `-- migrate:up transaction:false`: dbmate would run it without a transaction. */
+  /** The file has `-- migrate:up transaction:false`, so dbmate would run it without a transaction. */
   readonly withoutTransaction: boolean;
 }
 
 interface Mark {
   readonly kind: 'up' | 'down';
   readonly start: number;
-  /** What stands behind it on its line. */
+  /** The rest of the directive's line. */
   readonly rest: string;
 }
 
 const marks = /^--\s*(?:migrate|dbmate):(up|down)(?:[^\S\n]+(\S.*))?[^\S\n]*$/gm;
-/** `-- dbmate transaction:false`, above or below a mark, says the same for what follows. */
+/** `-- dbmate transaction:false`, above or below a directive, has the same effect. */
 const directive = /^\s*--\s*dbmate(?::\s*|\s+)(?!up\b|down\b)(.*)$/gm;
 const option = /^transaction\s*[:=]\s*(true|false)$/i;
 
-/** Whether the file is one of dbmate's. */
+/** Returns whether this is a dbmate file. */
 export function hasUpMark(text: string): boolean {
   return marksOf(text).some(({ kind }) => kind === 'up');
 }
@@ -37,7 +38,7 @@ function marksOf(text: string): Mark[] {
   }));
 }
 
-/** Reads a file whose line ends are LF. */
+/** Parses a file with LF line endings. */
 export function readUpSections(text: string): UpSections {
   const all = marksOf(text);
   const first = all.find(({ kind }) => kind === 'up')?.start ?? text.length;
@@ -46,7 +47,7 @@ export function readUpSections(text: string): UpSections {
     const piece = text.slice(start, found[index + 1]?.start);
     return kind === 'up' ? piece : emptied(piece);
   });
-  // The file ends with its last section: what undoes it may change.
+  // The text ends with the last up section, so the down section after it may be edited.
   const end = found.findLastIndex(({ kind }) => kind === 'up') + 1;
   const before = text.slice(0, first);
   return {
@@ -74,12 +75,12 @@ function isWithoutTransaction(text: string, found: readonly Mark[]): boolean {
   return options.some((rest) => option.exec(rest)?.[1]?.toLowerCase() === 'false');
 }
 
-/** The line ends of a text. */
+/** Keeps only the newlines of a text. */
 function emptied(text: string): string {
   return text.replaceAll(/[^\n]/g, '');
 }
 
-/** What is wrong with the text before the first section. */
+/** Checks the text before the first section. */
 function problemsBefore(before: string): UpSections['problems'] {
   const [down] = marksOf(before);
   if (down)

@@ -1,9 +1,9 @@
 /**
- * What the name of a file in a folder of migrations says, in the manner of Flyway, golang-migrate or dbmate.
- * Pure. A folder keeps to one manner: two in one folder would have two orders.
+ * Parses migration file names in the Flyway, golang-migrate and dbmate conventions. A folder must use one convention,
+ * because two would define two orders. Pure.
  *
  * Sources: Flyway's "Migrations" reference (prefix, version, separator, description), the expression
- * `^([0-9]+)_(.*)\.(down|up)\.(.*)$` of golang-migrate's source/parse.go, and `^(\d+).*\.sql$` of dbmate's
+ * `^([0-9]+)_(.*)\.(down|up)\.(.*)$` in golang-migrate's source/parse.go, and `^(\d+).*\.sql$` in dbmate's
  * pkg/dbmate/db.go.
  */
 
@@ -16,7 +16,7 @@ export type FileName =
       readonly version: string;
       readonly name: string;
     }
-  /** Undoes another file. */
+  /** A down migration, which is ignored. */
   | { readonly kind: 'left-alone'; readonly format: MigrationFormat }
   | { readonly kind: 'wrong'; readonly problem: string };
 
@@ -26,11 +26,11 @@ const golangName = /^(\d+)_(.*)\.(up|down)\.sql$/;
 const dbmateName = /^(\d+)_?(.*)\.sql$/;
 const callbackName = /^(?:before|after|create)[A-Z]\w*(?:__.*)?\.sql$/;
 
-/** Lengths of the journal's columns, in characters. */
+/** The lengths of the journal's columns, in characters. */
 const longestVersion = 100;
 const longestName = 200;
 
-/** Reads a name. `hasUpMark` tells whether the file has a line `-- migrate:up`. */
+/** Parses a file name. `hasUpMark` returns whether the file has a `-- migrate:up` line. */
 export function readFileName(file: string, hasUpMark: () => boolean): FileName {
   const repeatable = repeatableName.exec(file);
   if (repeatable) return readRepeatable(repeatable[1] ?? '');
@@ -59,7 +59,7 @@ function readRepeatable(name: string): FileName {
   return { kind: 'repeatable', format: 'flyway', version: repeatableVersion(name), name };
 }
 
-/** The version as numbers without leading zeros, joined by dots, without zeros at the end. */
+/** Normalizes a version to dot-separated numbers, without leading zeros or trailing zero parts. */
 export function canonical(version: string): string {
   const parts = version.split(/[._]/).map((part) => String(BigInt(part)));
   return parts.join('.').replace(/(?:\.0)+$/, '');

@@ -1,9 +1,10 @@
 /**
- * Everything in one database that a schema change can change: tables, sequences, views, routines, triggers
- * and events, as the server itself writes them, and a hash over it. Two equal fingerprints mean the same
- * schema, also on two servers and at another time. Not part of it: rows, what the server changes by itself (counters,
- * times, partitions that it makes, events that end), rights, other databases, the migrator's own tables and those of a
- * tool before it, and from which host an account of the migrator's name came.
+ * Reads a database's schema and hashes it. The schema covers tables, sequences, views, routines, triggers and events,
+ * as the server prints them. Equal fingerprints mean the same schema, even on different servers and at different times.
+ *
+ * It excludes rows, privileges, other databases, the migrator's own tables and a previous tool's history, the host part
+ * of the migrator's account, and whatever the server changes by itself (counters, times, automatic partitions, expiring
+ * events).
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -13,10 +14,10 @@ import { lastingDefinition } from './lasting-definition.ts';
 import { ownTables, quoted } from './own-tables.ts';
 import { isForeignHistory } from './take-over/history-layout.ts';
 
-/** Each object, such as `table member`, with what defines it, in lines. */
+/** Maps each object, such as `table member`, to its multi-line definition. */
 export type Schema = ReadonlyMap<string, string>;
 
-/** A row of each is one object, named by `object`; its other columns define it. */
+/** Each row of these queries is one object. `object` names it, and the other columns define it. */
 const viewQuery = `SELECT CONCAT('view ', TABLE_NAME) AS object, VIEW_DEFINITION, CHECK_OPTION, DEFINER, SECURITY_TYPE,
      ALGORITHM, CHARACTER_SET_CLIENT, COLLATION_CONNECTION FROM information_schema.VIEWS WHERE TABLE_SCHEMA = ?`;
 const triggerQuery = `SELECT CONCAT('trigger ', TRIGGER_NAME) AS object, EVENT_MANIPULATION, EVENT_OBJECT_TABLE, ACTION_ORDER,
@@ -33,7 +34,7 @@ const objectQueries = [
   viewQuery,
   ...routineQueries,
   triggerQuery,
-  // One that ends is taken away by the server then, or is disabled.
+  // The server drops or disables an event when it expires, so those changes are left out.
   `SELECT CONCAT('event ', EVENT_NAME) AS object, DEFINER, TIME_ZONE, EVENT_DEFINITION, EVENT_TYPE, INTERVAL_VALUE,
      INTERVAL_FIELD, SQL_MODE, IF(EVENT_TYPE = 'ONE TIME' OR ENDS IS NOT NULL, NULL, STATUS) AS STATUS, ON_COMPLETION,
      EVENT_COMMENT, CHARACTER_SET_CLIENT, COLLATION_CONNECTION, DATABASE_COLLATION FROM information_schema.EVENTS
@@ -42,23 +43,23 @@ const objectQueries = [
      FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ?`,
 ];
 
-/** Who is said to define what the account of the connection has made, and others that have migrated the database. */
+/** Replaces the definer of objects that were created by this account or by an earlier migrator of the database. */
 const ownAccount = '(the migrator)';
 
-/** SHA-256 in hex of the schema of `database`. Sees what the account of the connection may see. */
+/** Returns the hex SHA-256 of the database's schema, as far as the connection's account may see it. */
 export async function schemaFingerprint(connection: Connection, database: string): Promise<string> {
   return fingerprintOf(await readSchema(connection, database));
 }
 
-/** SHA-256 in hex of a schema. Pure. */
+/** Returns the hex SHA-256 of a schema. Pure. */
 export function fingerprintOf(schema: Schema): string {
   const objects = [...schema].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return sha256(JSON.stringify(objects));
 }
 
 /**
- * Reads the schema of `database`, object by object; in few round trips if the connection takes several statements at once.
- * `migrators` are the accounts that have migrated it, on a shadow those of the live database; see migrators.ts.
+ * Reads the schema of `database`. It needs few round trips if the connection allows multiple statements.
+ * @param migrators the accounts that have migrated it; on a shadow, those of the live database (see migrators.ts)
  */
 export async function readSchema(
   connection: Connection,
@@ -76,22 +77,22 @@ export async function readSchema(
   return schema;
 }
 
-/** The objects of a schema of which something may have changed. */
+/** The schema objects that may have changed. */
 export interface Touched {
-  /** Names of tables, sequences and views, also of those that are gone. */
+  /** The names of tables, sequences and views, including dropped ones. */
   readonly names: readonly string[];
-  /** Those of them that are tables or sequences now. */
+  /** The names that are now tables or sequences. */
   readonly tables: readonly string[];
-  /** Those that are views. */
+  /** The names that are now views. */
   readonly views: readonly string[];
-  /** Those that have triggers. */
+  /** The names that have triggers. */
   readonly triggered: readonly string[];
   readonly routines: boolean;
 }
 
 /**
- * The same as `readSchema` when nothing but `touched` has changed since `known` was read. Needs a connection that
- * takes several statements at once.
+ * Returns the same as `readSchema`, provided that only `touched` has changed since `known` was read. The connection
+ * must allow multiple statements.
  */
 export async function readTouched(
   connection: Connection,
@@ -125,12 +126,12 @@ function isApplications({ name }: Table): boolean {
   return !ownTables.includes(name);
 }
 
-/** As SHOW CREATE TABLE shows a sequence. */
+/** Recognizes a sequence in the output of SHOW CREATE TABLE. */
 function isSequence(definition: string): boolean {
   return /\n\).* SEQUENCE=1\b/.test(definition);
 }
 
-/** Tables whose foreign keys name one of `tables`: a new name there shows here. */
+/** Returns the tables with foreign keys to one of `tables`, since a rename changes their definitions too. */
 function referrers(known: Schema, tables: readonly string[]): string[] {
   const references = tables.map((name) => `REFERENCES ${quoted(name)}`);
   return [...known].flatMap(([object, text]) =>
@@ -158,7 +159,7 @@ function isTouched(object: string, text: string, { names, routines }: Touched): 
   }
 }
 
-/** Adds what the queries find, and these tables and sequences. */
+/** Adds the queries' results, and the tables and sequences in `found`, to `schema`. */
 async function readObjects(
   connection: Connection,
   schema: Map<string, string>,
@@ -189,7 +190,7 @@ interface Question {
   readonly values?: string[];
 }
 
-/** The answer to each question, in order. */
+/** Runs the queries and returns their results in order. */
 async function ask(connection: Connection, questions: readonly Question[]): Promise<Rows[]> {
   if (connection.config.multipleStatements === true && questions.length > 1) {
     const sql = questions.map((question) => question.sql).join(';\n');

@@ -1,4 +1,4 @@
-/** What must be true of a set of migrations and its database before anything is run. */
+/** The checks that a migration set and its database must pass before anything runs. */
 
 import type { RowDataPacket } from 'mysql2/promise';
 import { UserError } from '../base/errors.ts';
@@ -20,7 +20,9 @@ interface Wanted {
   readonly progress: ReportProgress;
 }
 
-/** The files that are not applied, by when they are due. Throws when what has been applied is not what the files say. */
+/**
+ * Returns the pending files, divided into those due now and later. Throws if the files do not match what was applied.
+ */
 export async function requireFitting(
   site: Site,
   { set, phase, progress }: Wanted,
@@ -41,20 +43,20 @@ export async function requireFitting(
   return { now: pending, later: [] };
 }
 
-/** Versions are applied in order: one behind a contract can't come before it. */
+/** Versions are applied in order, so a version after a contract migration cannot run before it. */
 function requireReachable(pending: readonly MigrationFile[]): Division<MigrationFile> {
   const division = divideByContract(pending, (file) => file);
   if (division.problem !== undefined) throw new MigrationRefused([division.problem]);
   return division;
 }
 
-/** A statement that the server would read otherwise than it was split has to say how it is meant. */
+/** Rejects statements whose backslashes the server would read differently than the splitter did. */
 export function requireClearText(files: readonly MigrationFile[], session: SessionSettings): void {
   const problems = unclearBackslashes(files, String(session['sql_mode']));
   if (problems.length > 0) throw new MigrationRefused(problems);
 }
 
-/** A statement that the server would not take is better found before the first one has run. */
+/** Rejects a statement that exceeds `max_allowed_packet` before the first one has run. */
 export async function requirePacketSize(
   { connection }: Target,
   files: readonly MigrationFile[],

@@ -1,6 +1,6 @@
 /**
- * Whether `${name}` in a text is a placeholder, where the folder has no flyway.conf to say so. Flyway may be configured
- * elsewhere, as in Spring Boot, and then its history in the database is the only sign of it.
+ * Decides whether `${name}` in a string is a placeholder when the folder has no flyway.conf. Flyway may be configured
+ * elsewhere, as in Spring Boot, and then its history table is the only sign of it.
  */
 import type { Site } from './look.ts';
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
@@ -9,13 +9,13 @@ import { readOthers } from './take-over/others-objects.ts';
 
 const FLYWAY_HISTORY = 'flyway_schema_history';
 
-/** The set as it is meant for this database. Only reads. */
+/** Returns the set as it must be interpreted for this database. It only reads. */
 export async function setForDatabase(site: Site, set: MigrationSet): Promise<MigrationSet> {
   if (set.files.every(({ literalPlaceholder }) => literalPlaceholder === undefined)) return set;
   const { connection, database, journal } = site;
   if (!(await findForeignTables(connection, database)).includes(FLYWAY_HISTORY)) return set;
   const [rows, counted] = [await journal.rows(), await journal.counted()];
-  // With the baseline `none` the history belongs to another application.
+  // After a baseline of `none`, the history belongs to another application.
   if (counted.size === 0 && (await readOthers(connection, database)).has(`table ${FLYWAY_HISTORY}`))
     return set;
   const runHere = rows.map(({ version }) => version).filter((version) => !counted.has(version));

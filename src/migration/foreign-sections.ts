@@ -1,9 +1,9 @@
 /**
- * Marks in a file by which another tool knows what undoes a migration. Here a file is run whole, so that part would take
- * back, with its rows, what the first part has made. Pure.
+ * Detects other tools' down-migration directives. Holdfast runs a file as a whole, so the down section would undo the
+ * first part and delete its rows. Pure.
  */
 
-/** Lines that begin such a part, and whose they are, by each tool's own documentation. */
+/** The line that starts a down section in each tool, according to its documentation. */
 const undoing: readonly (readonly [tool: string, line: RegExp])[] = [
   ['dbmate', /^--\s*(?:migrate|dbmate):down\b/],
   ['goose', /^--\s*\+goose\s+down\b/i],
@@ -14,10 +14,10 @@ const undoing: readonly (readonly [tool: string, line: RegExp])[] = [
   ['node-pg-migrate', /^--\s*down\s+migration\s*$/i],
 ];
 
-/** Any comment of its own line that may be one of them. */
+/** Matches any comment line that could be one of those. */
 const candidates = /^(?:--|#)[^\n]*(?:down|undo)[^\n]*/gim;
 
-/** The first line of `text`, whose line ends are LF, that begins such a part; none in most files. */
+/** Finds the first line that starts a down section, in text with LF line endings. Most files have none. */
 export function undoingSection(
   text: string,
 ): { readonly line: number; readonly message: string } | undefined {

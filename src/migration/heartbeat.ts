@@ -1,17 +1,19 @@
-/** Moves the lease's beats on while its holder is busy, over a connection of its own. */
+/** Renews the lease over a separate connection while its holder is busy. */
 
 import { connect, disconnect, type Target } from './connect.ts';
 import { leaseLifeMs, type HeldLease } from './lease.ts';
 
-/** Several may be lost before the lease is over. */
+/** Several heartbeats may be lost before the lease expires. */
 const beatMs = leaseLifeMs / 5;
 
 export interface Heartbeat {
-  /** Ends it and its connection. */
+  /** Stops the heartbeat and closes its connection. */
   end(): Promise<void>;
 }
 
-/** Begins to beat. A beat that fails is left to the next one: whoever has lost the lease learns it when it writes. */
+/**
+ * Starts the heartbeat. Failures are ignored, because a migrator that has lost the lease finds out at its next write.
+ */
 export function startHeartbeat(url: string, lease: HeldLease): Heartbeat {
   const ended = new AbortController();
   let target: Target | undefined;
@@ -21,7 +23,7 @@ export function startHeartbeat(url: string, lease: HeldLease): Heartbeat {
       target ??= await connect(url, ended.signal);
       await lease.renew(target.connection);
     } catch {
-      // The server is away, or stalled by the very statement that runs. The next beat connects anew.
+      // The server is unreachable, or stalled by the running statement. The next heartbeat reconnects.
       target?.cut();
       target = undefined;
     }

@@ -1,7 +1,7 @@
 /**
- * The client library has the server overlook a space between the name of a function and its parenthesis (IGNORE_SPACE), as some
- * other clients do. Then `COUNT (*)` is read, and a table can't be called position or count without quotes. Other clients leave
- * that as the server has it. So what is no SQL in the one way is read in the other.
+ * The driver turns on IGNORE_SPACE, as some other clients do. That allows `COUNT (*)`, but forbids unquoted table names
+ * such as position or count. Other clients leave the mode off, so a statement with a syntax error is retried without
+ * it.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -10,12 +10,14 @@ import { errorNumber } from '../database/server-error.ts';
 const syntaxError = 1064;
 const mode = 'IGNORE_SPACE';
 
-/** By what a server says in English. */
+/** Recognizes a syntax error by the server's English message. */
 export function isSyntaxError(message = ''): boolean {
   return message.startsWith('You have an error in your SQL syntax');
 }
 
-/** Does `work`, which sends one statement, and once more in the other way if that is no SQL: then nothing was done. */
+/**
+ * Runs `work`, which sends one statement. After a syntax error, which changes nothing, it retries without IGNORE_SPACE.
+ */
 export async function readEitherWay<Result>(
   connection: Connection,
   work: () => Promise<Result>,
@@ -37,13 +39,16 @@ async function outcomeOf<Result>(work: () => Promise<Result>): Promise<Outcome<R
   try {
     return { result: await work() };
   } catch (error) {
-    // With the connection all else is lost.
+    // A lost connection cannot be retried.
     if ((error as { fatal?: unknown }).fatal === true) throw error;
     return { error };
   }
 }
 
-/** @returns nothing when spaces are not overlooked */
+/**
+ * Runs `work` with IGNORE_SPACE off.
+ * @returns undefined if the mode was not on
+ */
 export async function withoutIgnoredSpace<Result>(
   connection: Connection,
   work: () => Promise<Result>,

@@ -1,28 +1,28 @@
 /**
- * What the Job of a migration tells the controller of a cluster when it is done: how many files are applied, and the names of
- * contract files, as one JSON object in the container's termination message. Pure.
+ * The report that a migration Job leaves for the controller: file counts and the names of contract files, as one JSON
+ * object in the container's termination message. Pure.
  */
 import { valueAt } from '../base/raw-value.ts';
 import type { MigrationReport } from './run.ts';
 
 export interface JobReport {
-  /** What waits until no instance of an older version is left. */
+  /** The files that wait until no instance of an older version is left. */
   readonly later: readonly string[];
-  /** How many files are applied, and how many are not; not told by older versions. */
+  /** How many files are applied and pending. Older releases do not report these. */
   readonly applied?: number;
   readonly pending?: number;
 }
 
-/** Kubernetes keeps 4,096 bytes of a message; a name has up to 255. */
+/** Kubernetes keeps 4,096 bytes of a termination message, and a file name has up to 255. */
 const MOST_NAMES = 6;
 
-/** @param run what has been done, as `runMigrations` tells it */
+/** Formats the result of `runMigrations` as a termination message. */
 export function reportText({ later, applied, before }: MigrationReport): string {
   const counts = { applied: before + applied.length, pending: later.length };
   return JSON.stringify({ later: later.slice(-MOST_NAMES), ...counts } satisfies JobReport);
 }
 
-/** Undefined for whatever is none, as another program's last words. */
+/** Returns undefined for anything that is not a report, such as another program's last output. */
 export function readReport(message: string | undefined): JobReport | undefined {
   const report = parsed(message);
   const [later, applied, pending] = ['later', 'applied', 'pending'].map((key) => valueAt(report, key));
@@ -30,7 +30,7 @@ export function readReport(message: string | undefined): JobReport | undefined {
   return typeof applied === 'number' && typeof pending === 'number' ? { later, applied, pending } : { later };
 }
 
-/** The names of files as JSON; undefined for whatever is none. */
+/** Parses a JSON list of file names. Returns undefined for anything else. */
 export function readNames(json: string | undefined): readonly string[] | undefined {
   const names = parsed(json);
   return isNames(names) ? names : undefined;

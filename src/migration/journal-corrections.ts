@@ -1,7 +1,7 @@
 /**
- * Writes that change what the journal says of statements which are not running: rows that are taken over from another
- * migrator or another tool, that follow an edited file, or that a human decides about. Each is to be called in a
- * transaction that renews the lease (journal.ts); nothing here commits.
+ * Journal writes for statements that are not currently running: rows that are inherited from another migrator or
+ * adopted from another tool, that follow an edited file, or that an operator repairs. Call each in a transaction that
+ * renews the lease (journal.ts). Nothing here commits.
  */
 
 import type { ResultSetHeader } from 'mysql2/promise';
@@ -11,7 +11,7 @@ import type { HeldLease } from './lease.ts';
 import type { MigrationFile } from './migration-set.ts';
 import type { TakenFile } from './take-over/findings.ts';
 
-/** A decision of a human about a statement that was interrupted. */
+/** An operator's decision about an interrupted statement. */
 export interface Repair {
   readonly version: string;
   readonly statement: number;
@@ -20,14 +20,14 @@ export interface Repair {
   readonly reason: string;
 }
 
-/** Makes the rows that are `running` this migrator's, but for those of an older release, whose epoch is 0. */
+/** Assigns the `running` rows to this migrator, except those of an older release, whose epoch is 0. */
 export async function takeOverRunning({ connection, table }: JournalPlace, lease: HeldLease): Promise<void> {
-  // A server may refuse to update without a key (sql_safe_updates).
+  // The condition on `version` is needed because sql_safe_updates rejects an UPDATE without a key.
   const all = "version >= '' AND state = 'running' AND epoch > 0";
   await connection.execute(`UPDATE ${table} SET epoch = ? WHERE ${all}`, [lease.epoch]);
 }
 
-/** Makes the rows of a file say that they belong to what it is now. */
+/** Updates a file's rows to match its current content. */
 export async function adoptFile({ connection, table }: JournalPlace, file: MigrationFile): Promise<void> {
   await connection.execute(`UPDATE ${table} SET name = ?, checksum = ?, statements = ? WHERE version = ?`, [
     file.name,
@@ -46,14 +46,14 @@ export async function forgetVersion({ connection, table }: JournalPlace, version
   await connection.execute(`DELETE FROM ${table} WHERE version = ?`, [version]);
 }
 
-/** What is counted as applied without having been run. */
+/** Files to record as applied without running them. */
 export interface Counting extends Pick<Repair, 'by' | 'reason'> {
   readonly files: readonly TakenFile[];
-  /** Versions that were counted before, and of which that no longer holds. */
+  /** Versions that were recorded as applied before, and no longer count as applied. */
   readonly forgotten: readonly string[];
 }
 
-/** Writes that every statement of the files is applied, by whom and why that is known, in place of what was said of them. */
+/** Records every statement of the files as applied, with who decided that and why, replacing their earlier rows. */
 export async function countFiles(
   place: JournalPlace,
   { files, forgotten, by, reason }: Counting,
@@ -78,7 +78,10 @@ export async function countFiles(
   }
 }
 
-/** Writes down what a human says. @returns whether there was a statement to decide about */
+/**
+ * Records an operator's decision.
+ * @returns whether there was a statement to repair
+ */
 export async function writeRepair(
   { connection, table }: JournalPlace,
   { version, statement, outcome, by, reason }: Repair,

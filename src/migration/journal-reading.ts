@@ -1,6 +1,6 @@
 /**
- * What the journal says. Reading needs nothing but SELECT, no lock, and no table: one that is missing has no
- * rows, and one of an older release is read with the columns it has.
+ * Reads the journal. This needs only the SELECT privilege and no lock. A missing table has no rows, and an older
+ * release's table is read with the columns that it has.
  */
 
 import type { RowDataPacket } from 'mysql2/promise';
@@ -10,13 +10,13 @@ import { lacksColumn, lacksTable, type JournalPlace } from './journal-table.ts';
 import type { SchemaChange } from './schema-difference.ts';
 import type { Counted } from './take-over/findings.ts';
 
-/** What every release has. */
+/** The columns that every release has. */
 const columns = `version, statement, name, hash, checksum, statements, state, began, fingerprint_before,
   TIMESTAMPDIFF(MICROSECOND, '1970-01-01', started_at) DIV 1000 AS started,
   TIMESTAMPDIFF(MICROSECOND, '1970-01-01', finished_at) DIV 1000 AS finished,
   duration_ms, error, applied_by`;
 
-/** What tables of this release, and of older ones, have besides. */
+/** The additional columns of this release's table and of older ones, newest first. */
 const added = [
   ', epoch, fingerprint_after, is_single, chunks, phase',
   ', epoch, fingerprint_after, is_single, chunks',
@@ -24,7 +24,7 @@ const added = [
   '',
 ];
 
-/** All rows, by version (as text) and statement; none when there is no table yet. */
+/** Returns all rows, ordered by version (as text) and statement, or none if there is no table yet. */
 export async function readRows(place: JournalPlace): Promise<JournalRow[]> {
   for (const more of added) {
     try {
@@ -44,7 +44,7 @@ async function selectRows({ connection, table }: JournalPlace, selected: string)
   return rows.map(readRow);
 }
 
-/** What is kept of a statement for people; empty for one of an older release. */
+/** Returns a statement's stored text and changes. They are empty for a row from an older release. */
 export async function readDetails(
   { connection, table }: JournalPlace,
   version: string,
@@ -66,7 +66,7 @@ export async function readDetails(
   }
 }
 
-/** The versions that Holdfast has not run but counted as applied, and by what. */
+/** Returns the versions that were recorded as applied without being run, and whether by a baseline or an adoption. */
 export async function readCounted({ connection, table }: JournalPlace): Promise<Map<string, Counted>> {
   try {
     const [rows] = await connection.query<RowDataPacket[]>(
@@ -85,7 +85,7 @@ export async function readCounted({ connection, table }: JournalPlace): Promise<
   }
 }
 
-/** How far a statement is that runs in chunks; none before its first. */
+/** Returns a backfill statement's progress, or undefined before its first chunk. */
 export async function readChunks(
   { connection, table }: JournalPlace,
   { file, statement }: RowKey,
@@ -98,7 +98,7 @@ export async function readChunks(
   return typeof json === 'string' ? parseProgress(json) : undefined;
 }
 
-/** What its row says of a statement; only that it has not begun when there is none. */
+/** Returns the state in a statement's row. Without a row, the statement has not begun. */
 export async function readStanding(
   { connection, table }: JournalPlace,
   { file, statement }: RowKey,

@@ -1,11 +1,11 @@
-/** A row of the journal, as it is read, and how it is found. */
+/** The types of a journal row and its key. */
 
 import type { RowDataPacket } from 'mysql2/promise';
 import { parseProgress, type ChunkProgress } from './backfill/chunk-progress.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import type { SchemaChange } from './schema-difference.ts';
 
-/** How the row of one statement is found. */
+/** Identifies the row of one statement. */
 export interface RowKey {
   readonly file: MigrationFile;
   readonly statement: Statement;
@@ -13,29 +13,31 @@ export interface RowKey {
 
 export interface JournalRow {
   readonly version: string;
-  /** Index of the statement in its file, from 1. */
+  /** The statement's 1-based index in its file. */
   readonly statement: number;
   readonly name: string;
-  /** SHA-256 of the statement in hex. */
+  /** The hex SHA-256 of the statement. */
   readonly hash: string;
-  /** SHA-256 of the file in hex. */
+  /** The hex SHA-256 of the file. */
   readonly checksum: string;
   /** How many statements the file has. */
   readonly statements: number;
   readonly state: 'running' | 'applied' | 'failed';
-  /** Whether its file was a contract; none in a row of an older release. */
+  /** Whether its file was a contract migration. It is absent in a row from an older release. */
   readonly isContract?: boolean;
-  /** Whether the statement was begun and had committed by itself; see journal.ts. */
+  /** Whether the statement began and committed implicitly. See journal.ts. */
   readonly began: boolean;
-  /** What the schema was before the statement; see fingerprint.ts. */
+  /** The schema fingerprint before the statement. See fingerprint.ts. */
   readonly fingerprintBefore: string;
-  /** What it should be after it; none when that was not known. */
+  /** The predicted fingerprint after the statement, if there was a prediction. */
   readonly fingerprintAfter?: string;
-  /** Whether the statement is one schema change and nothing else; none when that was not known. */
+  /** Whether the statement is exactly one schema change, if that was known. */
   readonly isSingle?: boolean;
-  /** Of the lease of who wrote it last; 0 for a row of an older release, with its own kind of fingerprint. */
+  /**
+   * The lease epoch of the last writer. It is 0 for a row from an older release, which used a different fingerprint.
+   */
   readonly epoch: number;
-  /** How far it is, when it is run in chunks and has had one. */
+  /** A backfill's progress, once it has finished a chunk. */
   readonly chunks?: ChunkProgress;
   readonly startedAt: Date;
   readonly finishedAt: Date | undefined;
@@ -45,15 +47,15 @@ export interface JournalRow {
   readonly appliedBy: string;
 }
 
-/** What is kept of a statement to be shown. */
+/** The details that are stored for display. */
 export interface JournalDetails {
-  /** Its text; none when it is long or may hold a password. */
+  /** The statement's text. It is omitted if it is long or may contain a password. */
   readonly text?: string;
-  /** The objects it was to change. */
+  /** The objects that it was predicted to change. */
   readonly changes?: SchemaChange;
 }
 
-/** Reads a row; the columns that an older release has not are undefined. */
+/** Converts a database row. Columns that an older release lacks are undefined. */
 export function readRow(row: RowDataPacket): JournalRow {
   const {
     fingerprint_after: after,

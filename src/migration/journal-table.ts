@@ -1,27 +1,27 @@
 /**
- * The layout of the journal's table, and how one that an older release has made is brought to it: columns
- * are only added, so that an older release can go on reading.
+ * The layout of the journal table, and the upgrade of an older release's table. Columns are only ever added, so an
+ * older release can still read it.
  */
 
 import type { Connection } from 'mysql2/promise';
 import { errorNumber } from '../database/server-error.ts';
 import { journalTable, quoted } from './own-tables.ts';
 
-/** Where a journal is read and written. */
+/** The connection and table through which a journal is accessed. */
 export interface JournalPlace {
   readonly connection: Connection;
-  /** Quoted, with its database. */
+  /** The quoted name, including the database. */
   readonly table: string;
 }
 
-/** The journal of `database`. */
+/** Returns the journal location for `database`. */
 export function journalPlace(connection: Connection, database: string): JournalPlace {
   return { connection, table: `${quoted(database)}.${quoted(journalTable)}` };
 }
 
 /**
- * Makes the table when it is missing, and completes one of an older release. Looks first: a migrator
- * without the right to create may find it there.
+ * Creates the table or upgrades an older one. It checks first, so that a migrator without the CREATE privilege can use
+ * an existing table.
  */
 export async function prepareJournal({ connection, table }: JournalPlace): Promise<void> {
   try {
@@ -32,17 +32,17 @@ export async function prepareJournal({ connection, table }: JournalPlace): Promi
   }
 }
 
-/** Whether a statement failed because there is no such table. */
+/** Returns whether a statement failed because the table does not exist. */
 export function lacksTable(error: unknown): boolean {
   return errorNumber(error) === 1146;
 }
 
-/** Whether a statement failed because the table has no such column. */
+/** Returns whether a statement failed because a column does not exist. */
 export function lacksColumn(error: unknown): boolean {
   return errorNumber(error) === 1054;
 }
 
-/** SQL that makes the table, whose name is quoted. */
+/** Returns the SQL that creates the table. `table` must be quoted. */
 function createJournal(table: string): string {
   return `CREATE TABLE IF NOT EXISTS ${table} (
     version VARCHAR(100) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
@@ -64,18 +64,18 @@ function createJournal(table: string): string {
   ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COMMENT = 'What Holdfast has migrated; not to be edited'`;
 }
 
-/** SQL that adds to a table of an older release what it lacks. */
+/** Returns the SQL that adds the missing columns to an older release's table. */
 function upgradeJournal(table: string): string {
   const added = addedColumns.map(({ name, type }) => `ADD COLUMN IF NOT EXISTS ${name} ${type}`);
   return `ALTER TABLE ${table} ${added.join(', ')}`;
 }
 
-/** A query that fails unless the table has every column. */
+/** Returns a query that fails unless the table has every column. */
 function probeJournal(table: string): string {
   return `SELECT ${addedColumns.map(({ name }) => name).join(', ')} FROM ${table} LIMIT 0`;
 }
 
-/** What the first release did not have. */
+/** The columns that the first release did not have. */
 const addedColumns = [
   { name: 'epoch', type: "BIGINT UNSIGNED NOT NULL DEFAULT 0 COMMENT 'of the lease of who wrote it last'" },
   { name: 'fingerprint_after', type: 'CHAR(64) CHARACTER SET ascii COLLATE ascii_bin NULL' },

@@ -1,6 +1,6 @@
 /**
- * Writes of the row of one statement, each to be made in a transaction (journal.ts says of which kind): nothing here
- * commits. A row is changed only while it has the epoch of whoever changes it; otherwise `LeaseLost` is thrown.
+ * Builds the writes for one statement's row. Each must run in a transaction (journal.ts decides which), and nothing
+ * here commits. A row is changed only if it has the writer's epoch. Otherwise `LeaseLost` is thrown.
  */
 
 import { textPlace, textValue, type Write } from './combined-writes.ts';
@@ -10,23 +10,26 @@ import { mayHoldPassword } from './migration-failure.ts';
 import type { SchemaChange } from './schema-difference.ts';
 
 const longestError = 4_000;
-/** Of what is kept for people, in characters: a journal of data files would become as large as the data. */
+/**
+ * The maximum number of characters that are stored for display. Otherwise data files would make the journal as large as
+ * the data.
+ */
 const longestText = 16_000;
 
-/** What the schema is before a statement, and what is known of it afterwards. */
+/** The schema before a statement, and the prediction of the schema after it. */
 export interface Expectation {
   readonly before: string;
   readonly after?: string;
   readonly isSingle?: boolean;
   readonly changes?: SchemaChange;
-  /** Of what alters a table: whether it writes none of its rows and no index; none when that was not asked. */
+  /** For an ALTER TABLE, whether it rewrites no rows and builds no index. It is absent if that was not checked. */
   readonly isInstant?: boolean;
 }
 
-/** Columns that may have any character. */
+/** The columns that may contain any character. */
 const texts: ReadonlySet<string> = new Set(['name', 'text', 'changes']);
 
-/** That the statement is running. */
+/** Records that the statement is running. */
 export function runningWrite(
   table: string,
   key: RowKey,
@@ -58,7 +61,7 @@ export function runningWrite(
   };
 }
 
-/** That the statement is about to commit by itself, if it does. */
+/** Sets `began`, which becomes durable if the statement commits implicitly. */
 export function beganWrite(table: string, key: RowKey, lease: HeldLease): Write {
   return update(table, key, lease, { change: 'began = 1', values: [] });
 }
@@ -77,12 +80,12 @@ export function failedWrite(table: string, key: RowKey, lease: HeldLease, messag
   return update(table, key, lease, { change, values: [textValue(shortError(message)), now, now] });
 }
 
-/** How far a statement is that runs in chunks, as JSON. */
+/** Records a backfill's progress as JSON. */
 export function chunksWrite(table: string, key: RowKey, lease: HeldLease, json: string): Write {
   return update(table, key, lease, { change: 'chunks = ?', values: [json] });
 }
 
-/** Whoever began it may have had another clock. */
+/** The duration is clamped, because the migrator that started the statement may have had a different clock. */
 const finished = `finished_at = ?, duration_ms = GREATEST(0, TIMESTAMPDIFF(MICROSECOND, started_at, ?)) DIV 1000`;
 
 function update(
@@ -99,7 +102,7 @@ function update(
   };
 }
 
-/** What a row says of its statement and file, by column. */
+/** Returns the columns that identify a statement and its file. */
 export function rowOf(
   { file, statement }: RowKey,
   { epoch }: HeldLease,
@@ -117,7 +120,7 @@ export function rowOf(
   };
 }
 
-/** The part of a message that the journal has room for. */
+/** Truncates a message to fit the journal. */
 export function shortError(message: string): string {
   return message.slice(0, longestError);
 }

@@ -1,24 +1,26 @@
 /**
- * The table in which the migrator keeps what it has done: one row for each statement, written before the
- * statement runs and finished in the same transaction as a statement that changes data. It lies in the
+ * The journal is the table in which the migrator records its work. Each statement has one row, which is written before
+ * the statement runs. For DML, the row is finished in the same transaction as the statement. The journal is in the
  * application's own database, so a backup has both or neither.
  *
- * `began` is set inside the statement's transaction, just before the statement. A statement that changes
- * data leaves the transaction open, so after a crash the mark is gone together with the data. One that
- * commits by itself (every schema change) commits the mark first. So a row that is still `running` says:
- * without the mark nothing of the statement is in the database, with it the schema has to tell.
+ * `began` is set inside the statement's transaction, just before the statement. DML leaves the transaction open, so a
+ * crash rolls back the flag together with the data. A statement that commits implicitly (all DDL) commits the flag
+ * first. For a row that is still `running`, this means: without the flag, nothing of the statement is in the database;
+ * with the flag, the schema must show whether it was applied.
  *
- * Each write carries the epoch of the lease (lease.ts): a row is begun in a transaction that renews the lease
- * before it commits or changes a row with that epoch, and later changed only while it has the epoch of whoever changes it.
+ * Each write carries the epoch of the lease (lease.ts). A row is begun in a transaction that, before it commits, renews
+ * the lease or changes a row with that epoch. Later it is changed only while it has the writer's epoch.
  *
- * Commits are saved where nothing is lost by it. The row of a schema change is begun in the transaction that the
- * change itself commits, and that it is applied is written with whatever comes next, when its fingerprints would
- * tell as much after a crash. The row of a change of data that can't commit by itself is written in its transaction
- * (own-commits.ts), which ends with the lease. The row of any other statement is there before it runs; it may be begun
- * together with the end of the one before.
+ * Commits are skipped where that loses nothing:
+ * - The row of a schema change is begun in the transaction that the change itself commits. If its fingerprints would
+ *   show after a crash that it was applied, that is recorded with the next write.
+ * - The row of DML that cannot commit implicitly is written in the statement's own transaction (own-commits.ts), which
+ *   ends by renewing the lease.
+ * - The row of any other statement is committed before it runs, possibly together with the end of the previous
+ *   statement.
  *
- * Here is in which transaction something is written, and when. What is written is in journal-writing.ts and
- * journal-corrections.ts, what is read in journal-reading.ts.
+ * This file decides when, and in which transaction, something is written. The writes are in journal-writing.ts and
+ * journal-corrections.ts, and the reads in journal-reading.ts.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -48,73 +50,82 @@ import { isCollision, type HeldLease } from './lease.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 import type { Counted } from './take-over/findings.ts';
 
-/** How often a transaction of the journal's own is tried while others roll it back. */
+/** How many times a journal transaction is attempted when conflicts roll it back. */
 const mostAttempts = 10;
 
 /**
- * The journal of one database. All its writes are prepared on the server and name the database, so
- * that nothing a migration sets for the session can change what they mean. It owns no connection.
+ * The journal of one database. All its writes are server-side prepared statements that name the database, so no session
+ * setting of a migration can change their meaning. It does not own its connection.
  */
 export class Journal {
   readonly #place: JournalPlace;
-  /** A schema change that is applied and whose row does not say so yet. */
+  /** An applied schema change that is not recorded as applied yet. */
   #untold: RowKey | undefined;
-  /** The statement whose row was begun with the end of the one before. */
+  /** The statement whose row was begun together with the end of the previous one. */
   #begun: Statement | undefined;
-  /** The change of data whose transaction has its row and not yet the lease. */
+  /** The DML statement whose open transaction has written its row but not yet renewed the lease. */
   #open: Statement | undefined;
 
   constructor(connection: Connection, database: string) {
     this.#place = journalPlace(connection, database);
   }
 
-  /** All rows, by version (as text) and statement; none when there is no table yet. Needs SELECT only. */
+  /**
+   * Returns all rows, ordered by version (as text) and statement, or none if there is no table yet. It needs only
+   * SELECT.
+   */
   rows(): Promise<JournalRow[]> {
     return readRows(this.#place);
   }
 
-  /** What is kept of a statement for people; empty for one of an older release. */
+  /** Returns a statement's stored text and changes. They are empty for a row from an older release. */
   details(version: string, statement: number): Promise<JournalDetails> {
     return readDetails(this.#place, version, statement);
   }
 
-  /** The versions that were counted as applied without having been run, and by what. */
+  /** Returns the versions that were recorded as applied without being run, and how. */
   counted(): Promise<ReadonlyMap<string, Counted>> {
     return readCounted(this.#place);
   }
 
-  /** How far a statement is that runs in chunks; none before its first. */
+  /** Returns a backfill statement's progress, or undefined before its first chunk. */
   chunks(key: RowKey): Promise<ChunkProgress | undefined> {
     return readChunks(this.#place, key);
   }
 
-  /** Whether the statement has committed by itself; see above. To be asked outside its transaction. */
+  /**
+   * Returns whether the statement has committed implicitly (see the file header). Call it outside the statement's
+   * transaction.
+   */
   async hasBegun(key: RowKey): Promise<boolean> {
     return (await readStanding(this.#place, key)).began;
   }
 
-  /** Makes the table when it is missing, and completes one of an older release. */
+  /** Creates the table, or upgrades an older release's. */
   prepare(): Promise<void> {
     return prepareJournal(this.#place);
   }
 
   /**
-   * Takes over the rows that an earlier migrator has left `running`: if it still lives, none of its writes
-   * to them succeeds any more. Those of an older release stay marked by their epoch, which is 0.
+   * Claims the rows that an earlier migrator left `running`. If that migrator is still alive, its writes to them now
+   * fail. Rows from an older release keep their epoch of 0.
    */
   async takeOver(lease: HeldLease): Promise<void> {
     await this.#withLease(lease, () => takeOverRunning(this.#place, lease));
   }
 
-  /** Writes that the statement is about to run, and commits that, unless it is written. @throws LeaseLost */
+  /**
+   * Commits the row that says the statement is about to run, unless it already exists.
+   * @throws LeaseLost
+   */
   async starting(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
     if (this.#begun === key.statement) return;
     await this.#commitWrites(lease, [this.#running(key, expectation, { lease, began: false })]);
   }
 
   /**
-   * Opens the transaction of a schema change, which commits it: until then its row is not begun. What collides
-   * is tried again. @throws LeaseLost
+   * Opens the transaction for a schema change, whose implicit commit makes the row durable. Conflicts are retried.
+   * @throws LeaseLost
    */
   async openChange(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
     const running = this.#running(key, expectation, { lease, began: true });
@@ -122,8 +133,8 @@ export class Journal {
   }
 
   /**
-   * Opens the transaction of a change of data that can't commit by itself, with its row in it; see own-commits.ts.
-   * The lease is only asked when it ends: until then its heartbeat goes on.
+   * Opens the transaction for DML that cannot commit implicitly, and writes its row in it (see own-commits.ts). The
+   * lease is renewed only at the end, so that the heartbeat is not blocked meanwhile.
    */
   async openData(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
     const running = this.#running(key, expectation, { lease, began: true });
@@ -131,18 +142,24 @@ export class Journal {
     this.#open = key.statement;
   }
 
-  /** Opens the transaction of a statement that has a row, to be called just before it. @throws LeaseLost */
+  /**
+   * Opens the transaction of a statement that already has a row. Call it just before the statement.
+   * @throws LeaseLost
+   */
   async beginning(key: RowKey, lease: HeldLease): Promise<void> {
     await this.#make([begin, beganWrite(this.#place.table, key, lease)]);
   }
 
-  /** To be called in the transaction of the statement, just after it. @throws LeaseLost */
+  /**
+   * Records the statement as applied. Call it in the statement's transaction, just after the statement.
+   * @throws LeaseLost
+   */
   async applied(key: RowKey, lease: HeldLease): Promise<void> {
     await this.#make([this.#applied(key, lease)]);
   }
 
   /**
-   * Commits what the statement has changed, that it is applied, and that `next` of the same file begins.
+   * Commits the statement's changes, its applied state, and the row of `next` in the same file.
    * @throws LeaseLost
    */
   async finish(key: RowKey, lease: HeldLease, next?: RowKey & { expected: Expectation }): Promise<void> {
@@ -154,25 +171,34 @@ export class Journal {
     this.#begun = next?.statement;
   }
 
-  /** Commits what a chunk has changed together with how far the statement is then. @throws LeaseLost */
+  /**
+   * Commits a chunk's changes together with the backfill's progress.
+   * @throws LeaseLost
+   */
   async finishChunk(key: RowKey, progress: ChunkProgress, lease: HeldLease): Promise<void> {
     await this.#make([chunksWrite(this.#place.table, key, lease, JSON.stringify(progress)), commit]);
   }
 
   /**
-   * The schema change is applied, and its row need not say so before the next commit: its fingerprints tell.
-   * What was to be told before it has been committed by it.
+   * Defers recording a schema change as applied until the next commit, because its fingerprints already prove it. Its
+   * implicit commit has written any earlier deferred record.
    */
   tellLater(key: RowKey): void {
     this.#untold = { file: key.file, statement: key.statement };
   }
 
-  /** Writes what is still to be told. @throws LeaseLost */
+  /**
+   * Writes the deferred record, if there is one.
+   * @throws LeaseLost
+   */
   async tell(lease: HeldLease): Promise<void> {
     if (this.#untold) await this.#commitWrites(lease, []);
   }
 
-  /** Writes that nothing of the statement is in the database, and why. To be called outside its transaction. @throws LeaseLost */
+  /**
+   * Records that nothing of the statement was applied, and why. Call it outside the statement's transaction.
+   * @throws LeaseLost
+   */
   async failed(
     key: RowKey,
     { expected, message }: { expected: Expectation; message: string },
@@ -188,17 +214,20 @@ export class Journal {
     });
   }
 
-  /** The applied statements of a file whose later ones have been edited belong to the edited file. */
+  /** Assigns a file's applied statements to its new content, after its later statements were edited. */
   async adopt(file: MigrationFile, lease: HeldLease): Promise<void> {
     await this.#withLease(lease, () => adoptFile(this.#place, file));
   }
 
-  /** Forgets how far a repeatable file was, so that it is run again from its first statement. */
+  /** Deletes a repeatable file's rows, so that it runs again from its first statement. */
   async forget(version: string, lease: HeldLease): Promise<void> {
     await this.#withLease(lease, () => forgetVersion(this.#place, version));
   }
 
-  /** Writes that every statement of some files is applied, and does `more` in the same transaction. @throws LeaseLost */
+  /**
+   * Records every statement of some files as applied, and runs `more` in the same transaction.
+   * @throws LeaseLost
+   */
   async countAsApplied(counting: Counting, lease: HeldLease, more: () => Promise<void>): Promise<void> {
     await this.#withLease(lease, async () => {
       await countFiles(this.#place, counting, lease);
@@ -206,15 +235,18 @@ export class Journal {
     });
   }
 
-  /** Writes down what a human says has become of a statement. @returns whether there was one to decide about */
+  /**
+   * Records an operator's decision about a statement.
+   * @returns whether there was a statement to repair
+   */
   async repair(repair: Repair, lease: HeldLease): Promise<boolean> {
     return this.#withLease(lease, () => writeRepair(this.#place, repair, lease));
   }
 
   /**
-   * Renewing the lease in the same transaction makes it collide with whoever takes the lease meanwhile, on
-   * any node of a cluster: one of the two commits. On Galera another migrator that makes sure of its tables
-   * (`CREATE TABLE IF NOT EXISTS`) also rolls this transaction back: so it is tried again, and the lease tells.
+   * Runs `work` in a transaction that renews the lease. The transaction therefore conflicts with any takeover of the
+   * lease, on any Galera node, and only one of the two commits. On Galera another migrator's `CREATE TABLE IF NOT
+   * EXISTS` also rolls it back, so it is retried, and the renewal shows whether the lease is still held.
    */
   async #withLease<Result>(lease: HeldLease, work: () => Promise<Result>): Promise<Result> {
     const result = await this.#retried(async () => {
@@ -227,13 +259,13 @@ export class Journal {
     return result;
   }
 
-  /** The same for `writes`, in one round trip. */
+  /** Like `#withLease`, but for `writes` and in one round trip. */
   async #commitWrites(lease: HeldLease, writes: readonly Write[]): Promise<void> {
     await this.#retried(() => this.#make([begin, ...this.#first(lease), ...writes, commit]));
     this.#untold = undefined;
   }
 
-  /** What a transaction of the journal begins with. */
+  /** Returns the writes that every journal transaction starts with. */
   #first(lease: HeldLease): Write[] {
     return [lease.renewal(), ...(this.#untold ? [this.#applied(this.#untold, lease)] : [])];
   }

@@ -1,18 +1,18 @@
 /**
- * Keeps a connection on which nothing runs, while a shadow is at work, say: a server ends one that has been silent for as long
- * as its wait_timeout. It ends with the process, so nobody keeps the connection of one that has vanished.
+ * Keeps an idle connection open, for example during a dry run, because the server closes one that is idle for
+ * `wait_timeout`. The pings stop with the process, so a vanished migrator's connection still times out.
  */
 
 import type { Connection } from 'mysql2/promise';
 
-/** Far below any wait_timeout that is in use. */
+/** This is far below any `wait_timeout` in practical use. */
 const pingMs = 3_000;
 
-/** Begins to ask the server now and then whether it is there, until the connection has ended. */
+/** Pings the server periodically until the connection closes. */
 export function keepAlive(connection: Connection): void {
   let isAsked = false;
   const timer = setInterval(() => {
-    // Behind a statement that runs it waits for its turn.
+    // A ping queues behind a running statement, so only one is sent at a time.
     if (isAsked) return;
     isAsked = true;
     connection.ping().then(

@@ -1,6 +1,6 @@
 /**
- * What of a live schema may differ from what the files lead to, without anybody having to look: what belongs to others, in
- * which session and by whom another tool has made what it has made, and partitions that the database itself adds and drops.
+ * Filters out schema drift that is expected: objects that belong to other applications, the session settings and
+ * definer of objects that another tool created, and partitions that the database rotates by itself.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -13,9 +13,9 @@ import { readOthers } from './take-over/others-objects.ts';
 import { withoutMaker } from './take-over/schema-standing.ts';
 
 export interface Known {
-  /** Objects that belong to others. */
+  /** The objects that belong to other applications. */
   readonly others: ReadonlySet<string>;
-  /** Versions that Holdfast has not run but counted as applied. */
+  /** The versions that were recorded as applied without being run. */
   readonly counted: { has(version: string): boolean };
   readonly live: Schema;
 }
@@ -27,7 +27,7 @@ export async function readKnown(
   return { others: await readOthers(connection, database), counted: await journal.counted(), live };
 }
 
-/** What really differs. Pure. */
+/** Returns the drift that remains. Pure. */
 export function unknownDrift(drift: readonly Drift[], { others, counted, live }: Known): ObjectDifference[] {
   const expected = drift.map(({ object, expected = '' }) => [object, expected] as const);
   const withoutRolled = withoutRolledPartitions(live, expected);

@@ -1,12 +1,12 @@
-/** What SHOW CREATE TABLE says of a table, without what the server changes by itself. Pure. */
+/** Normalizes the output of SHOW CREATE TABLE by removing what the server changes by itself. Pure. */
 
-/** Since when history has been divided: by default the time at which the table was made. */
+/** The start of system-time partitioning, which defaults to the table's creation time. */
 const starts = /(\n PARTITION BY SYSTEM_TIME INTERVAL .*?) STARTS TIMESTAMP'[^']*'/;
-/** With AUTO the server adds partitions: their number, or a list of them, ends the definition. */
+/** With AUTO the server adds partitions. Their count or list ends the definition. */
 const added =
   /(\n PARTITION BY SYSTEM_TIME .* AUTO\n(?:SUBPARTITION.*\n)*)(?:PARTITIONS \d+|\(PARTITION [^]*\))$/;
 
-/** The options of a table stand behind its last closing parenthesis at the start of a line. */
+/** The table options follow the last closing parenthesis at the start of a line. */
 export function lastingDefinition(definition: string): string {
   const options = definition.lastIndexOf('\n)') + 1;
   const lasting = definition

@@ -1,14 +1,14 @@
 /**
- * The second lock of migrators: a row with a holder and an epoch, taken by compare-and-swap. It works where
- * GET_LOCK does not, on the nodes of a Galera cluster: two who change the row at once collide, and one
- * commits. It says who may write into the journal, and every write there carries the epoch.
+ * The migration lease is the second of the two migration locks: a row with a holder and an epoch, taken by
+ * compare-and-swap. Unlike GET_LOCK it works across Galera nodes, where concurrent updates of the row conflict and only
+ * one commits. It decides who may write to the journal, and every journal write carries its epoch.
  *
- * The holder moves `beats` on while it lives. It is taken over when
- *  - it was given back, or
- *  - its holder was connected to this very server: whoever asks has GET_LOCK there, which the holder's own
- *    connection would still have, even in the middle of a statement; or
- *  - `beats` has stood still for the lease's time by the clock of the one who waits (no two clocks are ever
- *    compared), and no statement of a migrator is to be seen in the server's list of processes.
+ * The holder increments `beats` while it is alive. Another migrator may take the lease when:
+ * - the holder has released it; or
+ * - the holder was connected to this same server. The caller holds GET_LOCK there, which the holder's connection would
+ *   still have if it existed, even in the middle of a statement; or
+ * - `beats` has not changed for the lease's lifetime on the waiter's own clock (no two clocks are ever compared), and
+ *   the server's process list shows no migration statement.
  */
 
 import { hostname } from 'node:os';
@@ -21,7 +21,7 @@ import { leaseTable, quoted } from './own-tables.ts';
 import { ServerClock } from './server-clock.ts';
 import { statementTag } from './statement-tag.ts';
 
-/** Another migrator has taken the lease: this one writes nothing more. */
+/** Another migrator has taken the lease, so this one must not write anything more. */
 export class LeaseLost extends OperationError {
   constructor(what: string) {
     super(
@@ -30,11 +30,11 @@ export class LeaseLost extends OperationError {
   }
 }
 
-/** Who has the lease. */
+/** Identifies the lease's holder. */
 export interface LeaseHolder {
-  /** Host or pod, and process. */
+  /** The host or pod name, and the process id. */
   readonly name: string;
-  /** UTC, by the clock of its server. */
+  /** When it took the lease, by its server's clock. */
   readonly since: Date;
 }
 
@@ -42,19 +42,19 @@ export interface LeaseRequest {
   readonly database: string;
   /** How long to wait for another holder, in ms. */
   readonly waitMs: number;
-  /** After how long without a sign of life the lease is taken over, in ms. */
+  /** After how many ms without a heartbeat the lease may be taken over. */
   readonly lifeMs?: number;
   readonly signal: AbortSignal;
-  /** Called once for each holder that is waited for. */
+  /** Called once for each holder that the caller waits for. */
   readonly waiting: (holder: LeaseHolder) => void;
 }
 
-/** Taken over after this time without a beat, in ms. */
+/** The lease expires after this many ms without a heartbeat. */
 export const leaseLifeMs = 15_000;
 const retryMs = 300;
-/** How often the row is made before it is given up. */
+/** How many times creating the row is attempted. */
 const preparations = 20;
-/** Lock wait timeout, deadlock: somebody else was faster. */
+/** Lock wait timeout and deadlock, which both mean that another migrator was faster. */
 const collisions = new Set([1205, 1213]);
 const noSuchTable = 1146;
 
@@ -63,14 +63,14 @@ interface LeaseRow {
   readonly beats: number;
   readonly server: string;
   readonly holder?: LeaseHolder;
-  /** Age of the last beat by the clock of the server, in ms. */
+  /** The age of the last heartbeat by the server's clock, in ms. */
   readonly silentMs: number;
 }
 
-/** The lease while it is held. */
+/** A lease that this migrator holds. */
 export class HeldLease {
   readonly epoch: number;
-  /** For whatever is written under the lease. */
+  /** The clock for all timestamps written under this lease. */
   readonly clock: ServerClock;
   readonly #table: string;
 
@@ -80,12 +80,15 @@ export class HeldLease {
     this.clock = clock;
   }
 
-  /** Moves the beats on. @throws LeaseLost */
+  /**
+   * Renews the lease.
+   * @throws LeaseLost
+   */
   async renew(connection: Connection): Promise<void> {
     await writeAtOnce(connection, [this.renewal()]);
   }
 
-  /** The same, to be made in a transaction. */
+  /** Returns the renewal as a write for use in a transaction. */
   renewal(): Write {
     return {
       sql: `UPDATE ${this.#table} SET beats = beats + 1, seen = ? WHERE id = 1 AND epoch = ?`,
@@ -94,7 +97,7 @@ export class HeldLease {
     };
   }
 
-  /** Gives it back; nothing happens when it is another's already. */
+  /** Releases the lease. It does nothing if another migrator already holds it. */
   async release(connection: Connection): Promise<void> {
     await connection.execute(`UPDATE ${this.#table} SET holder = NULL WHERE id = 1 AND epoch = ?`, [
       this.epoch,
@@ -103,8 +106,9 @@ export class HeldLease {
 }
 
 /**
- * Makes the table and its one row when they are missing. On Galera another node's CREATE TABLE ends an INSERT here as a
- * collision, and then nobody may have made the row: it is looked for again. @throws OperationError when it never comes
+ * Creates the table and its single row if they are missing. On Galera another node's CREATE TABLE can abort this INSERT
+ * without creating the row, so the check is repeated.
+ * @throws OperationError if the row never appears
  */
 export async function prepareLease(connection: Connection, database: string): Promise<void> {
   for (let tried = 0; (await readLease(connection, database)) === undefined; tried++) {
@@ -126,7 +130,10 @@ async function makeRow(connection: Connection, database: string): Promise<void> 
   }
 }
 
-/** Takes the lease; the caller holds GET_LOCK. Throws `OperationError` when another has it for longer than `waitMs`. */
+/**
+ * Takes the lease. The caller must hold GET_LOCK.
+ * @throws OperationError if another migrator holds it for longer than `waitMs`
+ */
 export async function takeLease(connection: Connection, request: LeaseRequest): Promise<HeldLease> {
   const { database, signal } = request;
   const server = await serverName(connection);
@@ -146,7 +153,10 @@ export async function takeLease(connection: Connection, request: LeaseRequest): 
   }
 }
 
-/** @returns the name of the holder that has been told */
+/**
+ * Reports the holder if it has changed.
+ * @returns the name of the last reported holder
+ */
 function tell({ waiting }: LeaseRequest, { holder }: LeaseRow, told: string | undefined): string | undefined {
   if (holder && holder.name !== told) waiting(holder);
   return holder?.name;
@@ -158,7 +168,7 @@ function tooLong({ holder }: LeaseRow, database: string): OperationError {
   );
 }
 
-/** Measures by the own clock for how long a holder has not been heard of. */
+/** Measures on the local clock how long a holder has sent no heartbeat. */
 class Silence {
   readonly #lifeMs: number;
   #heard: LeaseRow | undefined;
@@ -168,7 +178,10 @@ class Silence {
     this.#lifeMs = lifeMs;
   }
 
-  /** Takes what was read now. @returns whether the lease's life is over */
+  /**
+   * Takes the current row.
+   * @returns whether the lease has expired
+   */
   hear(row: LeaseRow): boolean {
     const now = performance.now();
     if (this.#heard?.epoch !== row.epoch || this.#heard.beats !== row.beats) this.#since = now;
@@ -187,7 +200,7 @@ function rowLost(): OperationError {
   return new OperationError(`the table ${leaseTable} has lost its row`);
 }
 
-/** Who is at work, by the lease; none when nobody is or has been heard of lately. */
+/** Returns the lease's holder, or undefined if there is none or it has sent no recent heartbeat. */
 export async function leaseHolder(
   connection: Connection,
   database: string,
@@ -196,7 +209,9 @@ export async function leaseHolder(
   return row !== undefined && row.silentMs < leaseLifeMs ? row.holder : undefined;
 }
 
-/** The same, but only if it is connected to another server: of those on this one GET_LOCK tells, and sooner. */
+/**
+ * Like `leaseHolder`, but only for a holder on another server. For this server GET_LOCK gives a more current answer.
+ */
 export async function holderElsewhere(
   connection: Connection,
   database: string,
@@ -206,12 +221,15 @@ export async function holderElsewhere(
   return row.server === (await serverName(connection)) ? undefined : row.holder;
 }
 
-/** The name of this process for others. */
+/** Returns the name under which other migrators see this process. */
 export function ownName(): string {
   return `${hostname()}, process ${process.pid}`;
 }
 
-/** In a transaction, not by autocommit, which Galera would try again by itself after a lost collision. */
+/**
+ * The compare-and-swap uses an explicit transaction, because Galera silently retries an autocommit statement after a
+ * conflict.
+ */
 async function swap(
   connection: Connection,
   database: string,
@@ -234,7 +252,7 @@ async function swap(
   }
 }
 
-/** Whether a transaction was rolled back because of another one, on this node or another. */
+/** Returns whether a transaction was rolled back by a conflict, on this node or another. */
 export function isCollision(error: unknown): boolean {
   return collisions.has(errorNumber(error) ?? 0);
 }
@@ -264,7 +282,7 @@ async function readLease(connection: Connection, database: string): Promise<Leas
   }
 }
 
-/** Whether a statement of a migrator runs on this server, also one that another node has sent here. */
+/** Returns whether a migration statement is running on this server, including one replicated from another node. */
 async function seesMigration(connection: Connection): Promise<boolean> {
   const [rows] = await connection.execute<RowDataPacket[]>(
     `SELECT 1 FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND INFO LIKE ? LIMIT 1`,
@@ -273,7 +291,7 @@ async function seesMigration(connection: Connection): Promise<boolean> {
   return rows.length > 0;
 }
 
-/** A name that no other server has, and that this one keeps. */
+/** Returns a stable name that is unique to this server. */
 async function serverName(connection: Connection): Promise<string> {
   const [rows] = await connection.query<RowDataPacket[]>(
     "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('hostname', 'port', 'server_uid', 'datadir')",

@@ -1,6 +1,7 @@
 /**
- * A connection that is reset loses its locks. Another one of the same migrator has the lock of migrators meanwhile: a server
- * gives a lock to who waits for it at the moment when it is released, and other migrators only try.
+ * Resetting a connection releases its locks, so the migrator's second connection holds the migration lock meanwhile.
+ * This is safe because the server grants a released lock to a waiter at once, and other migrators only poll without
+ * waiting.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,19 +11,19 @@ import { getLock, meetsOlderRelease } from './lock.ts';
 import { lockName } from './lock-name.ts';
 
 export interface Lending {
-  /** Has the lock. */
+  /** The connection that holds the lock. */
   readonly connection: Connection;
-  /** To the same server. */
+  /** A second connection to the same server. */
   readonly other: Connection;
   readonly database: string;
 }
 
-/** How long a connection waits for a lock that is about to be given to it, in s. */
+/** How long a connection waits for the lock that is being passed to it, in seconds. */
 const handOverSeconds = 20;
-/** Between two looks at whether it waits, in ms. */
+/** The interval between checks that the other connection is waiting, in ms. */
 const pollMs = 1;
 
-/** Does what makes `connection` lose its lock, which it has again afterwards. */
+/** Runs `lose`, which makes `connection` release its lock, and gives the lock back to it afterwards. */
 export async function lendLock(
   { connection, other, database }: Lending,
   lose: () => Promise<unknown>,
@@ -50,7 +51,7 @@ async function passLock(
   if (!(await taken)) throw new OperationError('another migrator has taken the lock; it goes on');
 }
 
-/** The session may have been set to refuse a query, but never this. */
+/** Uses SHOW PROCESSLIST, because a migration's session settings can make a SELECT fail but not this. */
 async function waitsForLock(connection: Connection, thread: number): Promise<boolean> {
   const [rows] = await connection.query<RowDataPacket[]>('SHOW PROCESSLIST');
   return rows.some((row) => Number(row['Id']) === thread && row['State'] === 'User lock');

@@ -1,7 +1,7 @@
 /**
- * Finds where comments, strings, names and words of MariaDB's SQL end, and nothing more: enough to tell a
- * delimiter from the same characters inside something else. Each function looks at one place of the text
- * and keeps no state. White space and words are what MariaDB takes for them: a no-break space is a letter.
+ * A minimal lexer for MariaDB's SQL. It only finds where comments, strings, quoted names and words end, which is enough
+ * to recognize a delimiter. The functions keep no state. White space and words follow MariaDB's rules, so a no-break
+ * space counts as a letter.
  */
 
 export type TokenKind =
@@ -14,20 +14,20 @@ export type TokenKind =
   | 'word'
   | 'symbol';
 
-/** `end` is the position after the token; `open` when the text ended before the token did. */
+/** `end` is the position after the token. `open` is set if the text ends inside the token. */
 export interface Token {
   readonly kind: TokenKind;
   readonly end: number;
   readonly open?: true;
 }
 
-/** In which quotes a backslash escapes the next character; sql_mode decides. */
+/** The quote styles in which a backslash escapes the next character. This depends on sql_mode. */
 export interface Escapes {
   readonly single: boolean;
   readonly double: boolean;
 }
 
-/** As in every sql_mode but NO_BACKSLASH_ESCAPES and ANSI_QUOTES. */
+/** The escapes in every sql_mode except NO_BACKSLASH_ESCAPES and ANSI_QUOTES. */
 export const usualEscapes: Escapes = { single: true, double: true };
 
 const space = /[ \t\n\v\f\r]+/y;
@@ -36,12 +36,15 @@ const commentEnd = /\*\//y;
 const hintStart = /\/\*M?!/y;
 // eslint-disable-next-line no-control-regex -- a control character ends the two dashes as a space does
 const lineComment = /(?:#|--(?=[\0- \x7F]|$))[^\n]*/y;
-/** Where a string or a name in these quotes may end. Searched for, as a loop over characters takes several times as long. */
+/**
+ * The characters at which each kind of quoted token may end. A regex search is several times faster than a loop over
+ * characters.
+ */
 const quotedStop: Readonly<Record<string, RegExp>> = { "'": /['\\]/g, '"': /["\\]/g, '`': /`/g };
-/** Characters that begin no comment, string, name or command of the client's, and end no statement. */
+/** A run of characters that cannot start a comment, string, quoted name or client command, or end a statement. */
 const plain = /[^;'"`/*#\\-]+/y;
 
-/** The token that starts at `position`, which must be inside the text. */
+/** Returns the token that starts at `position`, which must be inside the text. */
 export function tokenAt(text: string, position: number, escapes = usualEscapes): Token {
   const special = specialTokens[text.charAt(position)];
   const token = special
@@ -50,7 +53,7 @@ export function tokenAt(text: string, position: number, escapes = usualEscapes):
   return token ?? { kind: 'symbol', end: position + 1 };
 }
 
-/** Reads what starts with the one character, or finds that it is a mere symbol. */
+/** Reads the token that starts with one special character. Returns undefined if that is just a symbol. */
 type TokenReader = (text: string, position: number, escapes: Escapes) => Token | undefined;
 
 const dash: TokenReader = (text, position) => read('comment', lineComment, text, position);
@@ -78,8 +81,8 @@ function blockComment(text: string, position: number): Token {
 }
 
 /**
- * A string or a quoted name. A doubled quote stands for one; it reads as two strings that touch, which
- * changes nothing for a delimiter.
+ * Reads a string or a quoted name. A doubled quote is read as two adjacent strings, which makes no difference for
+ * finding delimiters.
  */
 function quotedString(text: string, position: number, hasEscapes: boolean): Token {
   const quote = text.charAt(position);
@@ -92,7 +95,7 @@ function quotedString(text: string, position: number, hasEscapes: boolean): Toke
   return { kind: 'quoted', end: text.length, open: true };
 }
 
-/** Where the text from `position` on can first be anything but words, spaces and symbols without a meaning here. */
+/** Skips words, white space and irrelevant symbols from `position` on, and returns the position after them. */
 export function plainEnd(text: string, position: number): number {
   plain.lastIndex = position;
   return plain.test(text) ? plain.lastIndex : position;

@@ -1,12 +1,17 @@
 /**
- * The difference of two texts line by line, as `diff` shows it: the shortest edit by the longest common
- * subsequence (Wagner and Fischer, The String-to-String Correction Problem, 1974). Pure.
+ * A line diff of two texts, computed from their longest common subsequence (Wagner and Fischer, The String-to-String
+ * Correction Problem, 1974). Pure.
  */
 
-/** More lines than this are shown as all old, then all new: the table would have their product of cells. */
+/**
+ * Longer texts are shown as all old lines and then all new ones, because the table's size is the product of their
+ * lengths.
+ */
 const mostLines = 2_000;
 
-/** Lines that are only in `before` start with `- `, only in `after` with `+ `; common ones far from any are left out. */
+/**
+ * Prefixes removed lines with `- ` and added lines with `+ `. Unchanged lines appear only within `context` of a change.
+ */
 export function lineDifference(before: string, after: string, context = 1): string[] {
   const old = before.split('\n');
   const now = after.split('\n');
@@ -36,7 +41,7 @@ function edited(old: readonly string[], now: readonly string[]): string[] {
   return [...lines, ...replaced(old.slice(i), now.slice(j))];
 }
 
-/** Row i, column j: how many lines `old` from i and `now` from j have in common, in order. */
+/** Cell (i, j) is the length of the longest common subsequence of `old` from i and `now` from j. */
 function commonLengths(old: readonly string[], now: readonly string[]): number[][] {
   const rows: number[][] = Array.from({ length: old.length + 1 }, () => []);
   for (let i = old.length - 1; i >= 0; i -= 1) {

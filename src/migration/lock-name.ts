@@ -1,11 +1,11 @@
-/** What the lock of a database is called. Pure. */
+/** Builds the name of a database's migration lock. Pure. */
 import { sha256 } from '../base/digest.ts';
 
-/** The longest name of a lock in MariaDB, in characters. */
+/** MariaDB's maximum lock name length, in characters. */
 const longestName = 64;
 const hashLength = 32;
 
-/** The name of the lock for `database`: of a long one the beginning, and a hash of the whole. */
+/** Returns the lock name for `database`. A long name is truncated and ends with a hash. */
 export function lockName(database: string): string {
   const name = fullName(database);
   if (name.length <= longestName) return name;
@@ -13,7 +13,7 @@ export function lockName(database: string): string {
   return `${name.slice(0, longestName - hashLength)}${hash}`;
 }
 
-/** The name that older releases give it: only the beginning of a long one, which other databases may have as well. */
+/** Returns the lock name that older releases use. They only truncate a long name, so databases can share it. */
 export function formerLockName(database: string): string {
   return fullName(database).slice(0, longestName);
 }

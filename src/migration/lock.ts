@@ -1,7 +1,7 @@
 /**
- * One migrator at a time in a database: MariaDB's GET_LOCK, held by the very connection that runs the
- * statements. So it is held for as long as a statement runs on the server, even if its client is gone.
- * It is local to one node: migrators on different nodes of a Galera cluster are kept apart by the lease (lease.ts).
+ * The first of the two migration locks: MariaDB's GET_LOCK, held by the same connection that runs the statements. It is
+ * therefore held for as long as a statement runs on the server, even if the client is gone. It is local to one server,
+ * so the lease (lease.ts) separates migrators on different Galera nodes.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -9,13 +9,13 @@ import { OperationError } from '../base/errors.ts';
 import { sleepOrThrow } from '../base/sleep.ts';
 import { formerLockName, lockName } from './lock-name.ts';
 
-/** Who holds the lock, as far as the account may see. */
+/** The lock's holder, as far as the account may see it. */
 export interface LockHolder {
-  /** Number of the connection on the server. */
+  /** The connection id on the server. */
   readonly connection: number;
-  /** Host and port it comes from. */
+  /** The client's host and port. */
   readonly host?: string;
-  /** Since when it has been doing what it does now, in seconds. */
+  /** How long it has been in its current state, in seconds. */
   readonly seconds?: number;
 }
 
@@ -28,10 +28,13 @@ export interface LockRequest {
   readonly waiting: (holder: LockHolder | undefined) => void | Promise<void>;
 }
 
-/** How often it is tried, in ms: a wait inside the server could not be ended from here. */
+/** The polling interval, in ms. A wait inside the server could not be cancelled from here. */
 const retryMs = 200;
 
-/** Takes the lock. Throws `OperationError` when another holds it for longer than `waitMs`. */
+/**
+ * Takes the lock.
+ * @throws OperationError if another migrator holds it for longer than `waitMs`
+ */
 export async function takeLock(connection: Connection, request: LockRequest): Promise<void> {
   const giveUpAt = performance.now() + request.waitMs;
   let known: number | undefined;
@@ -51,7 +54,7 @@ export async function takeLock(connection: Connection, request: LockRequest): Pr
   }
 }
 
-/** Who holds the lock now; none when nobody does. */
+/** Returns the lock's current holder, or undefined if it is free. */
 export async function lockHolder(connection: Connection, database: string): Promise<LockHolder | undefined> {
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT l.id, p.HOST AS host, p.TIME_MS AS ms FROM (SELECT IS_USED_LOCK(?) AS id) l
@@ -76,8 +79,8 @@ async function tryLock(connection: Connection, database: string): Promise<boolea
 }
 
 /**
- * Takes the lock that older releases know, too, where that is another one. It may be taken by a migrator of another
- * database. @returns whether one of an older release is at work on this one
+ * Also takes the lock that older releases use, if its name differs. A migrator of another database may hold that one.
+ * @returns whether a migrator of an older release is running on this database
  */
 export async function meetsOlderRelease(connection: Connection, database: string): Promise<boolean> {
   const former = formerLockName(database);
@@ -89,7 +92,7 @@ export async function meetsOlderRelease(connection: Connection, database: string
   return found.length > 0;
 }
 
-/** GET_LOCK gives 1 for success, 0 for a timeout, NULL for an error. */
+/** GET_LOCK returns 1 on success, 0 on a timeout and NULL on an error. */
 export async function getLock(connection: Connection, name: string, seconds = 0): Promise<boolean> {
   const [rows] = await connection.query<RowDataPacket[]>('SELECT GET_LOCK(?, ?) AS got', [name, seconds]);
   return Number(rows[0]?.['got']) === 1;

@@ -1,6 +1,6 @@
 /**
- * Which large table a change of data keeps locked: until it commits, the application can't write to the rows that it
- * has read, be it to change them or to copy them elsewhere. The server tells by EXPLAIN how many those are.
+ * Predicts which large table a DML statement locks. Until it commits, the application cannot write to the rows that it
+ * has read, whether it changes or only copies them. EXPLAIN gives their number.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -16,7 +16,7 @@ export interface LockedRows extends TableSize {
   readonly table: string;
 }
 
-/** A line of EXPLAIN. */
+/** One row of EXPLAIN. */
 export interface PlanLine {
   readonly select_type: string | null;
   readonly table: string | null;
@@ -28,11 +28,14 @@ export interface PlanLine {
 
 export interface PlanSource {
   readonly connection: Connection;
-  /** The tables are those of the sizes, and not as good as empty, as on a shadow. */
+  /** The connection is to the live tables, and not to a shadow's nearly empty ones. */
   readonly isLive: boolean;
 }
 
-/** So much that it is large; none when it is not, `unknown` when the statement can't be explained or names no large table. */
+/**
+ * Returns the locked rows if they count as large, and undefined if not. Returns `unknown` if the statement cannot be
+ * explained or names no large table.
+ */
 export async function lockedRows(
   { connection, isLive }: PlanSource,
   sql: string,
@@ -45,12 +48,13 @@ export async function lockedRows(
     const [plan] = await connection.query<RowDataPacket[]>(`EXPLAIN ${text}`);
     return mostLocked(plan as unknown as PlanLine[], { named, isLive, limit: limitOf(text), large });
   } catch {
-    // A table or column that an earlier statement makes, or a right that is missing. A lost connection is found next.
+    // An earlier statement may create the table or column, or a privilege is missing. The next query detects a lost
+    // connection.
     return 'unknown';
   }
 }
 
-/** What of a statement EXPLAIN takes; none when it changes no rows. Pure. */
+/** Returns the part of a statement that EXPLAIN accepts, or undefined if it changes no rows. Pure. */
 export function explainable(sql: string): string | undefined {
   const bare = bareStatement(sql);
   if (isDataChange(bare)) return bare;
@@ -59,7 +63,7 @@ export function explainable(sql: string): string | undefined {
   const words = wordsOf(bare);
   const query = words.findIndex(({ text }) => text.toUpperCase() === 'SELECT');
   if (query === -1) return undefined;
-  // It may stand in parentheses.
+  // The SELECT may be in parentheses.
   const before = words.slice(0, query).findLastIndex(({ text }) => text !== '(');
   return bare.slice(words[before + 1]?.start);
 }
@@ -96,18 +100,18 @@ export interface Reading {
   /** The large tables that the statement names, the largest first. */
   readonly named: readonly LockedRows[];
   readonly isLive: boolean;
-  /** How many rows it changes at most. */
+  /** The maximum number of rows that it changes. */
   readonly limit: number;
   readonly large: Pick<LargeTables, 'fromBytes'>;
 }
 
-/** What of a large table the plan reads, if that is much. Pure. */
+/** Returns the largest part of a table that the plan reads, if that counts as large. Pure. */
 export function mostLocked(
   plan: readonly PlanLine[],
   { named, isLive, limit, large }: Reading,
 ): LockedRows | undefined {
   const read = plan.flatMap((line) => {
-    // Another name is an alias.
+    // An unknown name is an alias.
     const table = named.find(({ table }) => table === line.table) ?? named[0];
     if (!table || line.select_type === 'INSERT') return [];
     const whole = isWhole(line) ? table.rows : 0;
@@ -118,7 +122,7 @@ export function mostLocked(
   return most && most.bytes > large.fromBytes ? most : undefined;
 }
 
-/** It reads all rows, however many there are: no index could help. */
+/** Returns whether the plan reads all rows whatever the table's size, because no index is usable. */
 function isWhole({ type, possible_keys: keys, Extra: extra }: PlanLine): boolean {
   return extra === 'Deleting all rows' || (keys === null && (type === 'ALL' || type === 'index'));
 }
@@ -133,7 +137,7 @@ interface TellingPlace {
   readonly progress: ReportProgress;
 }
 
-/** Says before a statement runs that the application will wait for it, unless the file allows that. */
+/** Warns before a statement that will block the application's writes, unless the file allows that. */
 export async function tellLockedRows(
   { connection, large, progress }: TellingPlace,
   { file, statement }: { readonly file: MigrationFile; readonly statement: Statement },

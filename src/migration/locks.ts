@@ -1,6 +1,6 @@
 /**
- * Both locks of migrators: GET_LOCK of the connection that runs the statements (lock.ts), then the lease
- * (lease.ts). One who has both is the only one at work; both are given back when it is disposed of.
+ * Takes both migration locks: GET_LOCK on the connection that runs the statements (lock.ts), and then the lease
+ * (lease.ts). A migrator that holds both is the only one running. Disposing releases both.
  */
 
 import type { RowDataPacket } from 'mysql2/promise';
@@ -17,18 +17,21 @@ export interface LockWishes {
   readonly progress: ReportProgress;
   /** How long to wait for another migrator, in ms. */
   readonly waitMs: number;
-  /** After how long without a sign of life of its holder the lease is taken over, in ms. */
+  /** After how many ms without a heartbeat the lease may be taken over. */
   readonly leaseLifeMs?: number;
 }
 
 export interface Locks extends AsyncDisposable {
-  /** Whether the server is a node of Galera. */
+  /** Whether the server is a Galera node. */
   readonly isCluster: boolean;
-  /** Takes the lease and keeps it alive; makes its table when it is missing. */
+  /** Takes the lease and keeps renewing it. It creates the lease table if needed. */
   takeLease(): Promise<HeldLease>;
 }
 
-/** Takes GET_LOCK. Throws `OperationError` when another migrator is at work for too long. */
+/**
+ * Takes GET_LOCK.
+ * @throws OperationError if another migrator holds it for too long
+ */
 export async function holdLocks(target: Target, wishes: LockWishes): Promise<Locks> {
   const { connection, database } = target;
   const { url, signal, progress, waitMs, leaseLifeMs } = wishes;
@@ -65,14 +68,17 @@ export async function holdLocks(target: Target, wishes: LockWishes): Promise<Loc
         await connection.query('ROLLBACK');
         await held?.lease.release(connection);
       } catch {
-        // The connection is lost, and GET_LOCK with it: the next one on this server takes the lease at once.
+        // The connection is lost, and GET_LOCK with it, so the next migrator on this server takes the lease at once.
       }
       await followTables(url);
     },
   };
 }
 
-/** On Galera a node may be behind: then a read waits until it has what was committed anywhere. @returns whether it is one */
+/**
+ * Makes reads on a lagging Galera node wait for everything committed in the cluster.
+ * @returns whether the server is a Galera node
+ */
 export async function readOwnWrites({ connection }: Target): Promise<boolean> {
   const [rows] = await connection.query<RowDataPacket[]>("SHOW GLOBAL VARIABLES LIKE 'wsrep_on'");
   if (rows[0]?.['Value'] !== 'ON') return false;

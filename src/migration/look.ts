@@ -1,6 +1,6 @@
 /**
- * What has to be known before anything is decided: the journal, the live schema, and what the pending
- * statements will do to it. Only reads.
+ * Gathers the inputs of a run: the journal, the live schema, and the predicted effect of the pending statements. It
+ * only reads.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -29,7 +29,7 @@ export interface Site {
   readonly journal: Journal;
 }
 
-/** The plan for what is in the database now, with every difference between files and journal shown. */
+/** Plans against the database's current state. A refusal shows every difference between the files and the journal. */
 export async function lookAndPlan(
   { connection, database, journal }: Site,
   set: MigrationSet,
@@ -65,7 +65,7 @@ export async function lookAndPlan(
 
 interface Interrupted {
   readonly sql: string;
-  /** What ran before it in its file. */
+  /** The file's earlier statements. */
   readonly before: readonly string[];
 }
 
@@ -77,7 +77,7 @@ function statementOf({ files }: MigrationSet, row: JournalRow): Interrupted | un
   );
 }
 
-/** What the interrupted statement may have changed in other databases that no rollback takes back. */
+/** Returns the non-transactional tables in other databases that the interrupted statement may have changed. */
 async function keptElsewhere(
   { connection, database }: Pick<Site, 'connection' | 'database'>,
   schema: Schema,
@@ -86,7 +86,7 @@ async function keptElsewhere(
   return notTransactionalElsewhere(connection, changesElsewhere(sql, { database, schema, before }));
 }
 
-/** A file that was only counted as applied may be put right: then it is counted again. */
+/** Explains that a file which was only recorded as applied may be corrected and then baselined again. */
 async function countedHints(
   journal: Journal,
   set: MigrationSet,
@@ -104,7 +104,7 @@ async function countedHints(
   ];
 }
 
-/** For each applied statement that the file has otherwise now: its lines, as far as the journal keeps them. */
+/** Returns a diff for each applied statement that has since been edited, if the journal has its text. */
 export async function changedStatements(
   journal: Journal,
   set: MigrationSet,
@@ -122,7 +122,7 @@ export async function changedStatements(
   return shown;
 }
 
-/** The statements that are still to be run, in order. */
+/** Returns the pending statements, in order. */
 export function pendingSteps(planned: readonly PlannedFile[]): Step[] {
   return planned.flatMap(({ file, from, recovery }) =>
     file.statements
@@ -131,7 +131,7 @@ export function pendingSteps(planned: readonly PlannedFile[]): Step[] {
   );
 }
 
-/** The statements that have been applied, in order, as far as the files of the set tell. */
+/** Returns the applied statements in order, according to the set's files. */
 export function appliedSteps(set: MigrationSet, planned: readonly PlannedFile[]): Step[] {
   const pending = new Set(pendingSteps(planned).map(({ statement }) => statement));
   return set.files.flatMap((file) =>
@@ -150,7 +150,10 @@ export interface ForesightRequest {
   readonly signal: AbortSignal;
 }
 
-/** What the planned statements will do, as far as a shadow can tell. @throws MigrationRefused when they change what is others' */
+/**
+ * Predicts the planned statements' effects on a shadow.
+ * @throws MigrationRefused if they change another application's objects
+ */
 export async function foreseePlan(request: ForesightRequest): Promise<Foresight> {
   const { site, set, session, shadow, planned, rows, live, signal } = request;
   const { connection, database } = site;

@@ -1,16 +1,17 @@
 /**
- * What a file says to Holdfast in comments of their own lines. Pure. Before the first statement, for the file:
+ * Parses Holdfast's directives, which are comments on their own lines. Pure. These go before the first statement and
+ * apply to the whole file:
  *
  *     -- holdfast: contract
  *     -- holdfast: backfill members by id
  *     -- holdfast: backfill members by id, 5000 rows
  *
- * Directly above a statement, for that statement:
+ * These go directly above a statement and apply to it:
  *
  *     -- holdfast: repeatable
  *     -- holdfast: allow copies-table the table has 200 rows
  *
- * A mark that is not understood is an error: it was meant to change what is done.
+ * An unknown directive is an error, because it was meant to change the behavior.
  */
 
 import { leadingWords } from './allowed-statement.ts';
@@ -18,7 +19,7 @@ import { tokenAt } from './lexer.ts';
 import { chunkVariables, type Allowance, type Backfill, type Phase } from './migration-set.ts';
 import type { SplitMark, SplitProblem, SplitStatement } from './statements.ts';
 
-/** What is said of one statement. */
+/** The directives of one statement. */
 export interface StatementMarks {
   readonly repeatable: boolean;
   readonly allowances: readonly Allowance[];
@@ -27,7 +28,7 @@ export interface StatementMarks {
 export interface FileMarks {
   readonly phase: Phase;
   readonly backfill?: Backfill;
-  /** One for each statement. */
+  /** One entry for each statement. */
   readonly statements: readonly StatementMarks[];
   readonly problems: readonly SplitProblem[];
 }
@@ -45,7 +46,7 @@ const backfillMark =
   /^(?<table>`[^`]+`|[\w$]+)\s+by\s+(?<key>`[^`]+`|[\w$]+)(?:\s*,\s*(?<rows>\d+)\s+rows)?$/i;
 const allowMark = /^(?<rule>[a-z][a-z0-9-]*)(?:\s+(?<reason>\S.*))?$/;
 
-/** Gives every mark to the file or to its statement. */
+/** Assigns every directive to the file or to its statement. */
 export function readMarks(marks: readonly SplitMark[], split: readonly SplitStatement[]): FileMarks {
   const problems: SplitProblem[] = [];
   const said = split.map(() => ({ repeatable: false, allowances: [] as Allowance[] }));
@@ -108,7 +109,10 @@ interface Receivers {
   readonly phases: Extract<Mark, { kind: 'contract' | 'backfill' }>[];
 }
 
-/** Gives a mark to whom it belongs. @returns what is wrong */
+/**
+ * Assigns one directive.
+ * @returns an error message, if any
+ */
 function give(mark: Mark, { after }: SplitMark, { said, phases }: Receivers): string | undefined {
   if (mark.kind === 'contract' || mark.kind === 'backfill') {
     if (after > 0) return `"${mark.kind}" is for the whole file: write it above the first statement`;
@@ -123,7 +127,7 @@ function give(mark: Mark, { after }: SplitMark, { said, phases }: Receivers): st
   return undefined;
 }
 
-/** A statement that does not keep to its chunk would be run over all rows again and again. */
+/** A statement that is not limited to its chunk would run over all rows once per chunk. */
 function chunkProblems(split: readonly SplitStatement[]): SplitProblem[] {
   return split
     .filter(({ sql }) => !isInChunks(sql))
@@ -140,7 +144,7 @@ function isInChunks(sql: string): boolean {
   return isChange && chunkVariables.every((name) => used.has(name));
 }
 
-/** Names behind a single @, in upper case. */
+/** Returns the names of the user variables, in upper case. */
 function userVariables(sql: string): Set<string> {
   const found = new Set<string>();
   let before = '';

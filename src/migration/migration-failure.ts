@@ -1,13 +1,13 @@
-/** Why a run of migrations stopped, with the place in the file. */
+/** The errors that stop a migration run, with their location in the file. */
 
 import { messageOf, OperationError, UserError } from '../base/errors.ts';
 import { errorNumber } from '../database/server-error.ts';
 import { leadingWords } from './allowed-statement.ts';
 import type { MigrationFile, Statement } from './migration-set.ts';
 
-/** Something is wrong with the files. */
+/** The migration files are invalid. */
 export class WrongMigrations extends UserError {
-  /** All that is wrong, each a sentence that begins with its file and line where it has one; at least one. */
+  /** One or more messages. Each starts with its file and line, if it has them. */
   readonly problems: readonly string[];
 
   constructor(heading: string, problems: readonly string[]) {
@@ -16,32 +16,35 @@ export class WrongMigrations extends UserError {
   }
 }
 
-/** Something is wrong with the files of a folder, whatever the database has. */
+/** Builds the error for a folder whose files are invalid, regardless of the database. */
 export function wrongFolder(folder: string, problems: readonly string[]): WrongMigrations {
   return new WrongMigrations(`the migrations in ${folder} can't be applied`, problems);
 }
 
-/** Nothing has been run: what has been applied and what the files say don't fit, or a human has to look. */
+/** Nothing was run, because the files do not match what was applied or an operator has to decide. */
 export class MigrationRefused extends WrongMigrations {
   constructor(problems: readonly string[]) {
     super("the migrations can't be run", problems);
   }
 }
 
-/** Lock wait timeout, deadlock, server shutdown, statement interrupted, connection killed, too many connections, a node without its cluster. */
+/**
+ * Transient errors: lock wait timeout, deadlock, server shutdown, interrupted statement, killed connection, too many
+ * connections, and a Galera node outside its cluster.
+ */
 const passing = new Set([1205, 1213, 1053, 1317, 1927, 1040, 1047]);
 const forbiddenByOption = 1290;
 
-/** The server refused a statement. The statements before it are applied, the journal knows. */
+/** The server rejected a statement. The earlier statements are applied and recorded in the journal. */
 export class MigrationFailure extends OperationError {
   readonly version: string;
   readonly file: string;
   readonly line: number;
-  /** The statement's text, shortened; only its first words when it may hold a password. */
+  /** The statement's shortened text, or only its first words if it may contain a password. */
   readonly statement: string;
-  /** What the server said. */
+  /** The server's error message. */
   readonly reason: string;
-  /** Whether the same statement may succeed at another time: the server or the application was in the way. */
+  /** Whether the failure is transient, so that the same statement may succeed later. */
   readonly mayPass: boolean;
 
   constructor(file: MigrationFile, statement: Statement, reason: string, options?: ErrorOptions) {
@@ -56,24 +59,24 @@ export class MigrationFailure extends OperationError {
   }
 }
 
-/** As a primary is that hands over. Other options of a server that forbid a statement have the same number. */
+/** Recognizes a primary that is read-only during a switchover. Other server options use the same error number. */
 function isReadOnly(error: unknown): boolean {
   return errorNumber(error) === forbiddenByOption && messageOf(error).includes('--read-only');
 }
 
-/** Whether another run would end in the same way, so that a person has to change something. */
+/** Returns whether a retry would fail in the same way, so that the user has to change something. */
 export function needsPerson(error: unknown): error is UserError | MigrationFailure {
   return error instanceof UserError || (error instanceof MigrationFailure && !error.mayPass);
 }
 
 const longestShown = 200;
 
-/** Whether a statement may have a password in it; rather one too many. */
+/** Returns whether a statement may contain a password. It prefers false positives. */
 export function mayHoldPassword(sql: string): boolean {
   return /\b(?:IDENTIFIED|PASSWORD)\b/i.test(sql);
 }
 
-/** A statement as it may be shown. */
+/** Returns a statement in a form that is safe to display. */
 export function shownStatement(sql: string): string {
   if (mayHoldPassword(sql)) return `${leadingWords(sql, 2).join(' ')} ...`;
   const line = sql.slice(0, 4 * longestShown).replaceAll(/\s+/g, ' ');

@@ -1,106 +1,109 @@
 /**
- * What is to be applied: the files of one folder, split into statements, in the order of their versions,
- * those that are repeatable last. A set and each of its files are known by a hash of their content.
+ * A migration set is the files of one folder, split into statements and ordered by version, with the repeatable files
+ * last. The set and each file are identified by a hash of their content.
  */
 
 import type { Placeholders } from './placeholders.ts';
 
-/** A finding of `migrate lint` that the file allows for one statement. */
+/** An `allow` directive, which permits one `migrate lint` finding for one statement. */
 export interface Allowance {
-  /** Name of the rule, such as `copies-table`. */
+  /** The rule's name, such as `copies-table`. */
   readonly rule: string;
   readonly reason: string;
 }
 
 export interface Statement {
-  /** From 1. */
+  /** The 1-based index in the file. */
   readonly index: number;
   readonly sql: string;
-  /** Line of the file where it begins, from 1. */
+  /** The 1-based line on which it starts. */
   readonly line: number;
-  /** SHA-256 in hex of its text as it stands in the file. */
+  /** The hex SHA-256 of its text as written in the file. */
   readonly hash: string;
-  /** The same of `sql`, where placeholders of the file have got their values. */
+  /** The hash of `sql`, if placeholders were replaced. */
   readonly replacedHash?: string;
-  /** Running it a second time does no harm: its author says so. Always for those of a repeatable file. */
+  /** The author has declared it safe to run twice. This is always true in a repeatable file. */
   readonly repeatable: boolean;
   readonly allowances: readonly Allowance[];
 }
 
-/** Each statement of a backfill is run once for every chunk, with the first and the last key in variables. */
+/** Each statement of a backfill runs once per chunk, with the chunk's first and last key in user variables. */
 export interface Backfill {
-  /** The table whose keys are walked, as it is written: `members` or `` `odd name` ``, without quotes. */
+  /** The unquoted name of the table that is iterated. */
   readonly table: string;
-  /** A column of `table` that is its own unique key, and not null. */
+  /** A NOT NULL column of `table` that has its own unique index. */
   readonly key: string;
-  /** How many rows a chunk has at most; the migrator may take fewer. */
+  /** The maximum chunk size. The migrator may use smaller chunks. */
   readonly rows: number;
 }
 
-/** The user variables that stand for the keys of a chunk, both inclusive, in upper case. */
+/** The upper-case names of the user variables that hold a chunk's first and last key, both inclusive. */
 export const chunkVariables = ['CHUNK_FIRST', 'CHUNK_LAST'] as const;
 
 /**
- * When a file is run: `expand` before the new version of the application starts, `backfill` while both
- * versions run, `contract` when no instance of an older one is left.
+ * When a file runs: `expand` before the application's new version starts, `backfill` while both versions run, and
+ * `contract` when no instance of an older version is left.
  */
 export type Phase = 'expand' | 'backfill' | 'contract';
 
 export interface MigrationFile {
-  /** A repeatable file is run again whenever its checksum has changed, after all versioned ones. */
+  /** A repeatable file runs after all versioned ones, and runs again whenever its checksum changes. */
   readonly kind: 'versioned' | 'repeatable';
   /**
-   * What the journal knows it by. Versioned: numbers joined by dots, without leading zeros and trailing `.0`:
-   * `V01_2__x.sql` has `1.2`. Repeatable: `R:` and its name.
+   * The file's key in the journal. For a versioned file it is dot-separated numbers without leading zeros or trailing
+   * `.0`, so `V01_2__x.sql` has `1.2`. For a repeatable file it is `R:` and the name.
    */
   readonly version: string;
-  /** What stands between the version and `.sql`. */
+  /** The description between the version and `.sql`. */
   readonly name: string;
-  /** Name of the file in its folder. */
+  /** The file name. */
   readonly file: string;
   readonly phase: Phase;
-  /** For the phase `backfill` only. */
+  /** Set only in the `backfill` phase. */
   readonly backfill?: Backfill;
   /**
-   * SHA-256 in hex of what is applied of its text, without byte order mark and with LF as line end, so that a
-   * checkout with other line ends is the same.
+   * The hex SHA-256 of the applied text. It ignores a byte order mark and CRLF line endings, so every checkout has the
+   * same checksum.
    */
   readonly checksum: string;
-  /** At least one; for a file without any, one that does nothing. */
+  /** There is at least one. A file without statements gets one that does nothing. */
   readonly statements: readonly Statement[];
-  /** Why it can't be run, each with its place. Of a file that is applied they say nothing: another tool may have run it. */
+  /**
+   * Why the file cannot be run, each with its location. They are ignored for an applied file, which another tool may
+   * have run.
+   */
   readonly obstacles?: readonly string[];
-  /** Why its text does not tell what another tool has done with it, with the place. */
+  /** Why the text does not show what another tool did with the file, with the location. */
   readonly unclear?: string;
-  /** Its first `${name}` that is taken as text, with its place, worded as the problem that it is where Flyway is in use. */
+  /** The error for the first `${name}` that is treated as plain text. It applies only if Flyway is in use. */
   readonly literalPlaceholder?: string;
 }
 
-/** Whose names the files have. */
+/** The tool whose naming convention the files follow. */
 export type MigrationFormat = 'flyway' | 'golang-migrate' | 'dbmate';
 
 export interface MigrationSet {
   readonly folder: string;
-  /** `flyway` for an empty folder. */
+  /** An empty folder counts as `flyway`. */
   readonly format: MigrationFormat;
-  /** By rising version, then the repeatable ones by name; no two have the same version. */
+  /** The files in ascending version order, and then the repeatable ones by name. Versions are unique. */
   readonly files: readonly MigrationFile[];
-  /** What the reader should know and no error is, in sentences. */
+  /** Informational messages for the user. */
   readonly notes: readonly string[];
-  /** SHA-256 in hex over all versions and checksums, and what gives placeholders their values. */
+  /** The hex SHA-256 of all versions and checksums, and of the placeholder settings. */
   readonly id: string;
-  /** Flyway's, for its manner of files. */
+  /** Flyway's placeholders, for files in its format. */
   readonly placeholders?: Placeholders;
 }
 
 const repeatablePrefix = 'R:';
 
-/** What the journal knows a repeatable file by. */
+/** Returns a repeatable file's key in the journal. */
 export function repeatableVersion(name: string): string {
   return `${repeatablePrefix}${name}`;
 }
 
-/** Whether the version, as the journal has it, is that of a repeatable file. */
+/** Returns whether a journal version belongs to a repeatable file. */
 export function isRepeatableVersion(version: string): boolean {
   return version.startsWith(repeatablePrefix);
 }
@@ -110,13 +113,13 @@ function byCode(a = '', b = ''): number {
 }
 
 /**
- * The order of two versions, number by number: negative when `a` comes first. Repeatable files come after all
- * others, in the order of their names.
+ * Compares two versions numerically, and returns a negative number if `a` comes first. Repeatable files come last,
+ * ordered by name.
  */
 export function compareVersions(a: string, b: string): number {
   if (isRepeatableVersion(a) || isRepeatableVersion(b)) {
     const rank = Number(isRepeatableVersion(a)) - Number(isRepeatableVersion(b));
-    // Flyway goes by the descriptions, in which there are spaces.
+    // Flyway sorts by description, in which underscores are spaces.
     const [left, right] = [a, b].map((version) => version.replaceAll('_', ' '));
     return rank !== 0 ? rank : byCode(left, right) || byCode(a, b);
   }

@@ -1,6 +1,6 @@
 /**
- * How far a database is with a set of migrations. It reads the journal and, before a first run, whose the database is, so
- * an account that may only read the application's tables is enough.
+ * Reports how much of a migration set a database has applied. It reads the journal and, before the first run, checks
+ * for foreign objects, so a read-only account is enough.
  */
 
 import { OperationError } from '../base/errors.ts';
@@ -16,9 +16,9 @@ export type MigrationState =
   /** Every file of the set is applied as it is now. The database may be ahead of the set. */
   | 'applied'
   | 'pending'
-  /** A migrator is at work. */
+  /** A migrator is running. */
   | 'running'
-  /** A migrator was ended in the middle; the next run goes on. */
+  /** A migrator was interrupted, and the next run will resume. */
   | 'interrupted'
   | 'failed'
   | 'changed'
@@ -28,23 +28,26 @@ export interface MigrationStatus {
   readonly state: MigrationState;
   /** How many files of the set are applied. */
   readonly applied: number;
-  /** How many files of the set are not. */
+  /** How many files of the set are pending. */
   readonly pending: number;
   readonly files: readonly FileStatus[];
-  /** What is wrong first, or why a first run would be refused, in one sentence; none while nothing is. */
+  /** The first problem, or the reason why a first run would be refused. */
   readonly problem?: string;
 }
 
-/** The worst first: one file in such a state is what the whole set is said to be. */
+/** File states from worst to best. The worst state of any file is the state of the whole set. */
 const worst = ['changed', 'missing', 'failed', 'unfinished', 'pending'] as const satisfies FileState[];
 
-/** Asks the database of `url` once. Throws `UserError` and `OperationError` when it can't be asked. */
+/**
+ * Queries the database once.
+ * @throws UserError or OperationError if it cannot be queried
+ */
 export async function migrationStatus(options: {
   readonly url: string;
   readonly set: MigrationSet;
-  /** Breaks the asking off, which then throws as for a lost connection. */
+  /** Cancels the query, which then throws as for a lost connection. */
   readonly signal?: AbortSignal;
-  /** Only about what instances of this set need: a contract may still be pending. */
+  /** Reports only on what this set's instances need, so a contract migration may still be pending. */
   readonly forInstances?: boolean;
 }): Promise<MigrationStatus> {
   const target = await connect(options.url, options.signal);
@@ -68,12 +71,12 @@ export async function migrationStatus(options: {
   }
 }
 
-/** Instances of the set work before its contract is applied as well; what does not fit the journal is told always. */
+/** Instances also work before the contract migration is applied. A mismatch with the journal is always reported. */
 function isNeeded({ phase, state }: FileStatus): boolean {
   return phase !== 'contract' || state === 'changed' || state === 'missing';
 }
 
-/** The state of the whole set; `isRunning` when somebody holds the migrators' lock. */
+/** Returns the state of the whole set. `isRunning` means that a migrator holds the lock. */
 export function summary(found: readonly FileStatus[], isRunning: boolean): MigrationStatus {
   const files = isRunning ? found.map(withoutInterruption) : found;
   const known = files.filter(({ file }) => file !== undefined);
@@ -89,7 +92,7 @@ export function summary(found: readonly FileStatus[], isRunning: boolean): Migra
   };
 }
 
-/** What has begun and not ended is at work. */
+/** While a migrator runs, an unfinished file is in progress and not interrupted. */
 function withoutInterruption(file: FileStatus): FileStatus {
   if (file.state !== 'unfinished') return file;
   const { problem: _, ...rest } = file;

@@ -1,10 +1,13 @@
-/** Which accounts have migrated a database: what they have made is defined by "the migrator", whoever asks. */
+/**
+ * Lists the accounts that have migrated a database. Their objects all count as defined by "the migrator", whichever
+ * account reads the schema.
+ */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { lacksColumn, lacksTable } from './journal-table.ts';
 import { journalTable, quoted } from './own-tables.ts';
 
-/** Names of the accounts in the journal, without their hosts; none when there is no journal. */
+/** Returns the user names in the journal, without their hosts, or none if there is no journal. */
 export async function readMigrators(connection: Connection, database: string): Promise<string[]> {
   try {
     const [rows] = await connection.query<RowDataPacket[]>(
@@ -17,7 +20,7 @@ export async function readMigrators(connection: Connection, database: string): P
   }
 }
 
-/** The user's name in `name@host`. Pure. */
+/** Returns the user name of `name@host`. Pure. */
 export function userOf(account: string): string {
   const end = account.lastIndexOf('@');
   return end === -1 ? account : account.slice(0, end);

@@ -1,9 +1,9 @@
-/** Tables whose changes outlive a rollback, and a crash in the middle of a statement. */
+/** Finds non-transactional tables, whose changes survive a rollback or a crash in the middle of a statement. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { TableElsewhere } from './changes-elsewhere.ts';
 
-/** Names of the tables of `database` whose changes outlive a rollback. */
+/** Returns the names of the non-transactional tables in `database`. */
 export async function notTransactionalTables(connection: Connection, database: string): Promise<string[]> {
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT t.TABLE_NAME AS name FROM information_schema.TABLES t
@@ -16,8 +16,8 @@ export async function notTransactionalTables(connection: Connection, database: s
 }
 
 /**
- * Those of other databases, with their names, and whatever is not known to be a table with transactions: a routine, a view,
- * a table with triggers of its own, or one that the account may not see.
+ * Returns the qualified names of those `tables` that are not known to be transactional. That includes routines, views,
+ * tables with triggers, and tables that the account may not see.
  */
 export async function notTransactionalElsewhere(
   connection: Connection,

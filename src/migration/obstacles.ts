@@ -1,8 +1,8 @@
-/** What stands against running files, given which ones are to be run. Pure. */
+/** Finds the blockers that prevent pending files from running. Pure. */
 
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
 
-/** Why `pending` can't be run, by rising version, each with its place; empty when they can. */
+/** Returns why `pending` cannot run, in version order and with locations. It is empty if they can. */
 export function obstaclesOf(
   { format }: Pick<MigrationSet, 'format'>,
   pending: readonly MigrationFile[],
@@ -11,7 +11,7 @@ export function obstaclesOf(
   return format === 'dbmate' ? [...found, ...otherOrder(pending)] : found;
 }
 
-/** dbmate runs files in the order of their names, where 10 comes before 9. Zeros in front don't change a version. */
+/** dbmate runs files in name order, where 10 comes before 9. Leading zeros fix that without changing the version. */
 function otherOrder(files: readonly MigrationFile[]): string[] {
   return files.flatMap(({ file }, index) => {
     const before = files[index - 1]?.file;

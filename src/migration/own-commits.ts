@@ -1,10 +1,10 @@
 /**
- * Which changes of data need no commit but their own. One that can't commit by itself is there with its row in the
- * journal or not at all, so the row need not be durable before it. It is nevertheless
- *  - on Galera, where the fence at its end could roll back what took an hour;
- *  - while a table has no transactions, since the row is all that would tell of a statement that was interrupted;
- *  - where the statement may change another database, of whose tables nothing is known here;
- *  - while a table is large, since what came before would not be told for as long as the statement takes.
+ * Decides which DML statements need no extra commit. A statement that cannot commit implicitly is atomic with its
+ * journal row, so the row need not be durable beforehand. It is still committed first:
+ * - on Galera, where the lease check at the end could roll back an hour of work;
+ * - if any table is non-transactional, since the row would be the only trace of an interrupted statement;
+ * - if the statement may change another database, whose tables are unknown here;
+ * - if any table is large, since earlier work would stay unrecorded for as long as the statement runs.
  */
 
 import { isDataChange, setsSession } from './allowed-statement.ts';
@@ -15,18 +15,18 @@ import type { Expectation } from './journal-writing.ts';
 import type { SchemaChange } from './schema-difference.ts';
 
 export interface Surroundings {
-  /** Whether the server is a node of Galera. */
+  /** Whether the server is a Galera node. */
   readonly isCluster: boolean;
-  /** Names of tables without transactions, before the run. */
+  /** The names of the non-transactional tables before the run. */
   readonly notTransactional: readonly string[];
-  /** Whether a table is large, before the run. */
+  /** Whether any table is large before the run. */
   readonly hasLarge: boolean;
   readonly database: string;
-  /** Its objects, before the run. */
+  /** The database's objects before the run. */
   readonly objects: Schema;
 }
 
-/** Follows the tables of a database through a run. */
+/** Tracks these conditions through a run. */
 export class OwnCommits {
   readonly #database: string;
   #enough: boolean;
@@ -37,15 +37,15 @@ export class OwnCommits {
     this.#enough = !isCluster && !hasLarge && notTransactional.length === 0 && staysHere;
   }
 
-  /** Whether the statement, which comes next, needs no commit before it. */
+  /** Returns whether the next statement needs no commit before it. */
   suffices(sql: string): boolean {
     return this.#enough && isDataChange(sql) && outside(changedTables(sql), this.#database).length === 0;
   }
 
-  /** To be told of every statement that has run, and what was expected of it. */
+  /** Call it for every statement that has run, with its prediction. */
   ran(sql: string, { isSingle, changes }: Expectation): void {
     if (isDataChange(sql) || setsSession(sql)) return;
-    // What does several things may have made other tables than on the shadow.
+    // A statement with several effects may have created different tables than on the shadow.
     const isKnown = isSingle === true && changes !== undefined;
     if (!isKnown || !changes.every((change) => isTransactional(change) && this.#staysHere(change)))
       this.#enough = false;
@@ -56,7 +56,7 @@ export class OwnCommits {
   }
 }
 
-/** As SHOW CREATE TABLE tells it. */
+/** Checks the engine in the output of SHOW CREATE TABLE. */
 function isTransactional({ object, expected }: SchemaChange[number]): boolean {
   if (expected === undefined || !object.startsWith('table ')) return true;
   const options = expected.slice(expected.lastIndexOf('\n)'));

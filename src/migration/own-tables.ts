@@ -1,19 +1,18 @@
-/** The tables that Holdfast keeps in the application's database for itself. */
+/** The tables that Holdfast keeps for itself in the application's database. */
 import { ledgerTables } from '../ledger/table-names.ts';
 
-/** What has been applied; see journal.ts. */
+/** The applied statements. See journal.ts. */
 export const journalTable = 'holdfast_migration';
 
-/** Who may migrate; see lease.ts. */
+/** The migration lease. See lease.ts. */
 export const leaseTable = 'holdfast_migration_lease';
 
-/** What in the database belongs to somebody else; see take-over/others-objects.ts. */
+/** The objects that belong to other applications. See others-objects.ts. */
 export const othersTable = 'holdfast_migration_others';
 
-/** All of them. */
 export const ownTables: readonly string[] = [journalTable, leaseTable, othersTable, ...ledgerTables];
 
-/** A name as SQL has it. */
+/** Quotes an identifier. */
 export function quoted(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }

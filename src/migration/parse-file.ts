@@ -1,6 +1,6 @@
 /**
- * Reads one file of a folder of migrations as what it does. Pure. What another tool may have run, and Holdfast does not, is
- * no error here but an obstacle: it counts only when the file is to be run.
+ * Parses one migration file. Content that Holdfast cannot run, but another tool may have run, is a blocker and not an
+ * error: it matters only if the file is pending. Pure.
  */
 
 import { sha256 } from '../base/digest.ts';
@@ -23,16 +23,16 @@ export interface NamedFile {
 
 export interface ParsedFile {
   readonly file: MigrationFile;
-  /** What is wrong whether it is run or not, each with its place. */
+  /** Errors that apply whether or not the file is pending, each with its location. */
   readonly problems: readonly string[];
-  /** What the reader should know, in sentences. */
+  /** Informational messages for the user. */
   readonly notes: readonly string[];
 }
 
-/** Stands for a file that has comments only, so that the journal knows it, too. */
+/** A no-op for a file that has only comments, so that the journal records it too. */
 const nothing: SplitStatement = { sql: 'DO 0', line: 1 };
 
-/** Parses a file; its placeholders get their values when there are any. */
+/** Parses a file and replaces its placeholders, if there are any. */
 export function parseFile({ file, content, name }: NamedFile, placeholders?: Placeholders): ParsedFile {
   const { text, notes, obstacles } = applicableText(name.format, content);
   const split = splitStatements(text);
@@ -57,7 +57,7 @@ export function parseFile({ file, content, name }: NamedFile, placeholders?: Pla
       allowances,
     };
   });
-  // What can't be read as text has no further obstacles that mean anything.
+  // Further blockers mean nothing if the text itself could not be read.
   if (obstacles.length === 0) obstacles.push(...unclear, ...refusals(read));
   const { phase, backfill } = marks;
   const [doubt] = unclear;
@@ -90,7 +90,7 @@ interface Applicable {
   readonly obstacles: SplitProblem[];
 }
 
-/** What of a file is applied. */
+/** Returns the part of a file that is applied. */
 function applicableText(format: NamedFile['name']['format'], content: Uint8Array): Applicable {
   const decoded = decodeText(content);
   const whole = decoded ?? guessText(content);
@@ -110,11 +110,11 @@ const notUtf8 =
   '(mariadb-dump does so with --hex-blob)';
 
 interface ReadStatement extends SplitStatement {
-  /** As it stands in the file. */
+  /** The text as written in the file. */
   readonly written?: string;
-  /** Placeholders without a value. */
+  /** The placeholders that have no value. */
   readonly missing?: readonly SplitProblem[];
-  /** What looks like them, and is taken as text. */
+  /** Text that looks like a placeholder but is treated literally. */
   readonly literal?: readonly SplitProblem[];
 }
 
@@ -128,9 +128,9 @@ function withValues(statement: SplitStatement, placeholders: Placeholders | unde
   return { ...statement, sql: text, written: sql, missing: problems };
 }
 
-/** Outside quotes and comments `${` is no SQL, so it can only be meant as a placeholder. */
+/** `${` outside quotes and comments is not SQL, so it can only be a placeholder. */
 function hasBarePlaceholder(sql: string): boolean {
-  // The statement's sql_mode is not known here, so it has to be bare however a backslash is read.
+  // The statement's sql_mode is unknown here, so it must be unquoted under both backslash rules.
   return [usualEscapes, { single: false, double: false }].every((escapes) => {
     for (let at = 0; at < sql.length; at = tokenAt(sql, at, escapes).end)
       if (sql.startsWith('${', at)) return true;
@@ -146,7 +146,7 @@ function literalPlaceholder(
   return first ? { literalPlaceholder: placed(file, first) } : {};
 }
 
-/** Why statements are not run as they are. */
+/** Returns the problems of statements that a migration must not contain. */
 function refusals(statements: readonly ReadStatement[]): SplitProblem[] {
   return statements.flatMap(({ line, sql }) => {
     const message = refusal(sql);
@@ -154,7 +154,9 @@ function refusals(statements: readonly ReadStatement[]): SplitProblem[] {
   });
 }
 
-/** A versioned statement stays the same when the value of a placeholder changes; a repeatable one is run again. */
+/**
+ * A versioned statement keeps its hash when a placeholder's value changes. A repeatable one does not, so it runs again.
+ */
 function hashed(
   { sql, line, written }: ReadStatement,
   kind: MigrationFile['kind'],

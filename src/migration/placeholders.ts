@@ -1,23 +1,23 @@
 /**
- * Flyway's placeholders: `${name}` in a file stands for a value that is set elsewhere. Pure. Values are read from a file
- * flyway.conf beside the migrations, in Flyway's own words; its other settings are left alone.
+ * Flyway's placeholders: `${name}` in a file stands for a value that is set elsewhere. Pure. The values are read from a
+ * flyway.conf beside the migrations, whose other settings are ignored:
  *
  *     flyway.placeholders.site=https://example.org
  *     flyway.placeholderReplacement=false
  */
 
-/** Name of the file with the settings. */
+/** The name of the settings file. */
 export const placeholderFile = 'flyway.conf';
 
 export interface Placeholders {
   /** The folder has a flyway.conf. Without one, `${name}` in quotes or a comment is ordinary text. */
   readonly isConfigured: boolean;
-  /** Whether they are replaced; otherwise the text is meant as it stands. */
+  /** Whether placeholders are replaced. Otherwise the text is taken literally. */
   readonly areReplaced: boolean;
   readonly prefix: string;
   readonly suffix: string;
   readonly values: ReadonlyMap<string, string>;
-  /** The lines that say so, and no others of the file, which may hold passwords. */
+  /** Only the placeholder settings, because the file's other lines may contain passwords. */
   readonly settings: readonly string[];
 }
 
@@ -31,7 +31,7 @@ function settingsOf(text: string): [name: string, value: string][] {
   });
 }
 
-/** What a flyway.conf says of placeholders; Flyway's defaults for an empty or a missing one. */
+/** Reads the placeholder settings of a flyway.conf. An empty or missing file gives Flyway's defaults. */
 export function readPlaceholders(text: string | undefined): Placeholders {
   const settings = new Map(settingsOf(text ?? ''));
   const own = 'flyway.placeholders.';
@@ -49,16 +49,16 @@ export function readPlaceholders(text: string | undefined): Placeholders {
   };
 }
 
-/** Of other text between the characters nobody has set a value. */
+/** Only text of this form counts as a placeholder name. */
 const placeholderName = /^[^\s'"`](?:[^\n'"`]*[^\s'"`])?$/;
 
 export interface Replaced {
   readonly text: string;
-  /** Names of placeholders that have no value, each once. */
+  /** The names of the placeholders without a value, each listed once. */
   readonly missing: readonly string[];
 }
 
-/** Puts the values in; what has none stays. */
+/** Replaces the placeholders that have a value, and leaves the others. */
 export function replacePlaceholders(
   text: string,
   { areReplaced, prefix, suffix, values }: Placeholders,
@@ -80,7 +80,7 @@ export function replacePlaceholders(
   return { text: pieces.join('') + text.slice(from), missing: [...missing] };
 }
 
-/** What to do about one without a value. */
+/** Returns the message for a placeholder without a value. */
 export function missingValue({ prefix, suffix }: Placeholders, name: string): string {
   return (
     `${prefix}${name}${suffix} is a placeholder of Flyway without a value: in a file ${placeholderFile} beside the migrations write ` +

@@ -1,6 +1,6 @@
 /**
- * Decides what is to be done with a set of migrations, given what the journal says. Pure. What has been
- * applied is never run again, and nothing is run unless everything below it is applied unchanged.
+ * Plans a migration run from the set and the journal. An applied statement never runs again, and nothing runs unless
+ * everything before it is applied and unchanged. Pure.
  */
 
 import { backfillStatus, isProgressOf, type BackfillStatus } from './backfill/chunk-progress.ts';
@@ -19,66 +19,68 @@ import { closedWayText } from './release-phase.ts';
 import { interruptedStatement, type LiveSchema, type Recovery } from './recovery.ts';
 import { sessionBefore } from './session-plan.ts';
 
-/** What is the matter with one file of the set, or with one version that only the journal has. */
+/** The state of one file of the set, or of a version that only the journal has. */
 export type FileState =
   | 'applied'
-  /** Not applied, or not to its end: what failed in it has been edited since. */
+  /** The file is not applied, or its failed statement has since been edited. */
   | 'pending'
-  /** One of its statements failed; the ones before it are applied. */
+  /** One of its statements failed. The earlier ones are applied. */
   | 'failed'
-  /** It was begun and not finished: it is running now, or whoever ran it was ended. */
+  /** The file was started but not finished. It is running now, or its migrator was interrupted. */
   | 'unfinished'
-  /** What was applied is not what the file says now. */
+  /** The file no longer matches what was applied. */
   | 'changed'
   /**
-   * Applied, but there is no such file although there are later ones, or it was a contract, which has taken away what
-   * this version needs; or not applied although later ones are.
+   * One of three cases: an applied version has no file although later files exist; an applied contract migration has no
+   * file, and has removed what this version needs; or a file is not applied although later ones are.
    */
   | 'missing'
-  /** Applied and later than every file: the database belongs to a newer version of the application. */
+  /**
+   * The version is applied and later than every file, so the database belongs to a newer version of the application.
+   */
   | 'ahead';
 
 export interface FileStatus {
   readonly version: string;
   readonly name: string;
-  /** None when only the journal knows it. */
+  /** Absent if only the journal knows the version. */
   readonly file?: string;
-  /** Likewise. */
+  /** Absent if only the journal knows the version. */
   readonly phase?: Phase;
   readonly state: FileState;
   /** How many of its statements are applied. */
   readonly applied: number;
-  /** The first applied statement that is not what the file has there now, for the state changed. */
+  /** In the state `changed`, the index of the first applied statement that differs from the file. */
   readonly differs?: number;
-  /** How far it is, for a backfill that has begun. */
+  /** The progress of a backfill that has started. */
   readonly backfill?: BackfillStatus;
   /**
-   * What is wrong, in one sentence; for every state but applied and ahead, for pending only when it can't be run. For unfinished only when a statement had
-   * begun, and true only while no migrator is at work.
+   * What is wrong. It is never set for `applied` or `ahead`, and for `pending` only if the file cannot run. For
+   * `unfinished` it is set only if a statement had begun, and holds only while no migrator is running.
    */
   readonly problem?: string;
 }
 
 export interface PlannedFile {
   readonly file: MigrationFile;
-  /** Index of the first statement that is not applied, from 1. */
+  /** The 1-based index of the first statement that is not applied. */
   readonly from: number;
-  /** What makes again what earlier statements of the file have left in the connection, to be run first. */
+  /** The statements to run first, which recreate the session state that the file's earlier statements left. */
   readonly session: readonly Statement[];
-  /** A repeatable file that was applied with another content: what the journal knows of it is forgotten. */
+  /** A repeatable file that was applied with different content. Its journal rows are deleted. */
   readonly again?: true;
-  /** The journal has rows of it. */
+  /** The journal has rows for this file. */
   readonly journaled?: true;
-  /** What has happened to that statement when it was begun before. */
+  /** The outcome of the statement at `from`, if an earlier run had begun it. */
   readonly recovery?: Exclude<Recovery, { kind: 'unclear' }>;
 }
 
 export type MigrationPlan =
-  /** An empty list: everything is applied. */
+  /** An empty list means that everything is applied. */
   | { readonly kind: 'run'; readonly files: readonly PlannedFile[] }
   | { readonly kind: 'refused'; readonly problems: readonly string[] };
 
-/** What is to be run on a schema that is `live`, or every reason why nothing may be. */
+/** Returns what to run on the `live` schema, or all the reasons why nothing may run. */
 export function planMigrations(
   set: MigrationSet,
   rows: readonly JournalRow[],
@@ -102,7 +104,7 @@ export function planMigrations(
   return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'run', files: planned };
 }
 
-/** The first statement of the journal that was begun and not finished. */
+/** Returns the journal's first statement that was begun and not finished. */
 export function runningRow(rows: readonly JournalRow[]): JournalRow | undefined {
   return rows.find(({ state }) => state === 'running');
 }
@@ -112,7 +114,7 @@ interface Observed {
   readonly live: LiveSchema;
 }
 
-/** The file's part of the plan, or why it can't go on. */
+/** Returns the plan for one file, or the reason why it cannot resume. */
 function planFile(file: MigrationFile, applied: number, { rows, live }: Observed): PlannedFile | string {
   if (file.kind === 'repeatable') return { file, from: 1, session: [], again: true };
   const own = rows.filter(({ version }) => version === file.version);
@@ -125,7 +127,7 @@ function planFile(file: MigrationFile, applied: number, { rows, live }: Observed
   return typeof planned === 'string' || own.length === 0 ? planned : { ...planned, journaled: true };
 }
 
-/** Why a backfill can't go on: its chunks so far were changed by another statement, or of other keys. */
+/** Returns why a backfill cannot resume: its earlier chunks used a different statement or key. */
 function editedBackfill(
   { file, backfill, statements }: MigrationFile,
   rows: readonly JournalRow[],
@@ -140,14 +142,14 @@ function editedBackfill(
   );
 }
 
-/** The file from one of its statements on, with what that needs of those before it. */
+/** Plans a file from statement `from` on, including the session state that it needs. */
 function goOn(file: MigrationFile, from: number, recovery: PlannedFile['recovery']): PlannedFile | string {
   const session = sessionBefore(file, recovery?.kind === 'applied' ? from + 1 : from);
   if (session.kind === 'lost') return session.reason;
   return { file, from, session: session.statements, ...(recovery ? { recovery } : {}) };
 }
 
-/** The state of every file of the set and every version of the journal, by rising version. */
+/** Returns the state of every file in the set and every version in the journal, in version order. */
 export function fileStatuses(set: MigrationSet, rows: readonly JournalRow[]): FileStatus[] {
   const journal = Map.groupBy(rows, ({ version }) => version);
   const last = set.files.findLast(({ kind }) => kind === 'versioned')?.version;
@@ -196,7 +198,7 @@ function fileStatus(
   return isComplete(rows) ? status('applied') : status('unfinished', interruptionText(file, rows));
 }
 
-/** What failed was another statement than the one that stands there now: that one has not been tried. */
+/** Returns whether the failed statement has been edited, so that its new text has not been tried. */
 function isEdited(file: MigrationFile, failed: JournalRow): boolean {
   return file.statements[failed.statement - 1]?.hash !== failed.hash;
 }
@@ -234,11 +236,11 @@ function isComplete(rows: readonly JournalRow[]): boolean {
 
 interface Difference {
   readonly problem: string;
-  /** The statement of the journal that differs; none when only comments do or a statement was added. */
+  /** The index of the journal statement that differs. It is absent if only comments differ or a statement was added. */
   readonly row?: number;
 }
 
-/** Where the file differs from what was applied. Statements that are not applied yet may differ. */
+/** Finds where the file differs from what was applied. Statements that are not applied yet may differ. */
 function firstDifference(file: MigrationFile, rows: readonly JournalRow[]): Difference | undefined {
   const applied = rows.filter(({ state }) => state === 'applied');
   for (const row of applied) {
@@ -264,7 +266,7 @@ function failureText(file: MigrationFile, row: JournalRow): string {
   return `${place}: statement ${row.statement} failed: ${row.error ?? 'no reason is known'}`;
 }
 
-/** Of the statement that had begun. Whether it is there is found out by a run, which reads the schema for that. */
+/** Describes the interrupted statement. Only a run, which reads the schema, can find out whether it was applied. */
 function interruptionText(file: MigrationFile, rows: readonly JournalRow[]): string | undefined {
   const row = runningRow(rows);
   if (!row) return undefined;

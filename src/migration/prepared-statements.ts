@@ -1,4 +1,4 @@
-/** Prepared statements that the statements of a file make, and whether they can be prepared again as they were. Pure. */
+/** Tracks the prepared statements that a file creates, and whether they can be prepared again identically. Pure. */
 
 import { leadingTokens, leadingWords } from './allowed-statement.ts';
 import type { Statement } from './migration-set.ts';
@@ -6,14 +6,14 @@ import type { SessionVariables } from './session-variables.ts';
 
 export interface Prepared {
   readonly statement: Statement;
-  /** Whether the same text would be prepared the next time. */
+  /** Whether preparing it again would give the same text. */
   readonly isSame: boolean;
 }
 
-/** By names in lower case. */
+/** The prepared statements by lower-case name. */
 export type PreparedStatements = Map<string, Prepared>;
 
-/** Brings `prepared` up to date after a statement; `variables` have been told of it. */
+/** Updates `prepared` after a statement. `variables` must already include that statement. */
 export function followPrepared(
   prepared: PreparedStatements,
   statement: Statement,
@@ -24,7 +24,7 @@ export function followPrepared(
   else if (verb === 'DROP') prepared.delete(name);
 }
 
-/** What a statement does with a prepared one, whose name is in lower case. */
+/** Returns what a statement does to a prepared statement, and that statement's lower-case name. */
 export function preparation(sql: string): { verb?: 'PREPARE' | 'EXECUTE' | 'DROP'; name: string } {
   const [first = '', second = ''] = leadingWords(sql, 2);
   const name = (at: number): string => leadingTokens(sql, at + 1)[at]?.text.toLowerCase() ?? '';
@@ -35,7 +35,7 @@ export function preparation(sql: string): { verb?: 'PREPARE' | 'EXECUTE' | 'DROP
   return { name: '' };
 }
 
-/** Whether its text is written out, or in a variable that can be set again. */
+/** Returns whether the text is a literal, or is in a variable that can be set again. */
 function isPreparedAlike({ sql, repeatable }: Statement, variables: SessionVariables): boolean {
   const text = leadingWords(sql, Number.POSITIVE_INFINITY).slice(3).join(' ');
   return variables.knows(sql) && (repeatable || /^(?:\?|@ (?:\w+|\?))$/.test(text));

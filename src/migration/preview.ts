@@ -1,4 +1,4 @@
-/** What a run would do, and what a shadow says of it. Changes nothing. */
+/** Previews a run: the pending statements and their predicted effects. It changes nothing. */
 
 import { readSession } from './connect.ts';
 import { setForDatabase } from './flyway-in-use.ts';
@@ -24,29 +24,29 @@ export interface PreviewOptions {
 export interface PreviewedStatement {
   readonly file: string;
   readonly line: number;
-  /** Of its file. */
+  /** The phase of its file. */
   readonly phase: Phase;
-  /** Its text, shortened; without passwords. */
+  /** Its text, shortened and without passwords. */
   readonly statement: string;
   /**
-   * What it changes in the schema, in lines, and whether a run that is interrupted behind it can't go on by itself; none when
-   * the former could not be found out.
+   * Lines that describe its schema changes, plus a warning if a run interrupted after it cannot resume. It is absent if
+   * neither is known.
    */
   readonly changes?: readonly string[];
-  /** Why the server refused it on the shadow. */
+  /** Why the statement failed on the shadow. */
   readonly error?: string;
 }
 
 export interface Preview {
-  /** What is pending, in order. */
+  /** The pending statements, in order. */
   readonly statements: readonly PreviewedStatement[];
-  /** Objects that are not what the files lead to. */
+  /** The objects that differ from what the applied files produce. */
   readonly drift: readonly string[];
-  /** Why nothing could be tried, or not all. */
+  /** Why the dry run was impossible or incomplete. */
   readonly withoutShadow?: string;
 }
 
-/** Throws `MigrationRefused` when a run would be refused, and as `runMigrations` for the connection. */
+/** @throws MigrationRefused if a run would be refused, and the connection errors of `runMigrations` */
 export async function previewMigrations(options: PreviewOptions): Promise<Preview> {
   return withTarget(options, async ({ connection, database }) => {
     const { shadow, signal } = options;
@@ -82,7 +82,7 @@ export async function previewMigrations(options: PreviewOptions): Promise<Previe
   });
 }
 
-/** `needing` is a statement that needs what this one leaves in the connection. */
+/** @param needing a later statement that needs this one's session state */
 function linesOf(
   changes: readonly string[] | undefined,
   needing: Statement | undefined,

@@ -1,32 +1,32 @@
-/** What a run of migrations tells while it is at work. */
+/** The progress events of a migration run. */
 
 import { describeBackfill, type BackfillStatus } from './backfill/chunk-progress.ts';
 import type { LeaseHolder } from './lease.ts';
 import type { LockHolder } from './lock.ts';
 
-/** A statement by its place. */
+/** The location of a statement. */
 interface Place {
   readonly version: string;
   readonly file: string;
-  /** From 1. */
+  /** The 1-based index in the file. */
   readonly statement: number;
   readonly line: number;
 }
 
 export type MigrationProgress =
-  /** Another migrator is at work; who it is is unknown when it has just gone. */
+  /** Another migrator is running. Its identity is unknown if it has just finished. */
   | { readonly kind: 'waiting'; readonly holder?: LockHolder; readonly lease?: LeaseHolder }
-  /** Something to know, in a sentence. */
+  /** An informational message. */
   | { readonly kind: 'note'; readonly text: string }
-  /** A statement begins; `statements` is how many its file has. */
+  /** A statement starts. `statements` is the number in its file. */
   | (Place & { readonly kind: 'statement'; readonly statements: number })
-  /** The application holds what the statement needs: it gives up and is tried again. */
+  /** The application holds a lock that the statement needs, so the statement gave up and will be retried. */
   | (Place & { readonly kind: 'blocked'; readonly attempt: number; readonly reason: string })
-  /** How far a statement of a backfill is; told once for each percent. */
+  /** A backfill's progress, reported once per percent. */
   | (Place & { readonly kind: 'backfill' } & BackfillStatus)
-  /** A backfill waits, since the server has too much to do. */
+  /** A backfill is paused because of load. */
   | (Place & { readonly kind: 'throttled'; readonly reason: string })
-  /** A statement that an earlier run had begun: it was found applied, or not applied and is run now. */
+  /** An earlier run had begun this statement. It was found either applied, or not applied and now runs. */
   | (Place & { readonly kind: 'recovered'; readonly outcome: 'applied' | 'not-applied' })
   /** A file is done. */
   | {
@@ -38,7 +38,7 @@ export type MigrationProgress =
 
 export type ReportProgress = (event: MigrationProgress) => void;
 
-/** One line for people. */
+/** Formats an event as one line for the user. */
 export function describeProgress(event: MigrationProgress): string {
   switch (event.kind) {
     case 'waiting':

@@ -1,10 +1,10 @@
 /**
- * What has become of a statement that was begun when its migrator or its server was ended. Pure. It is
- * decided while the migrators' locks are held, so the statement is no longer running anywhere. What can't be
- * known is said to be unclear and left to a human: nothing is guessed.
+ * Decides whether a statement was applied when its migrator or server was interrupted. The decision is made under the
+ * migration locks, so the statement is no longer running anywhere. Nothing is guessed: an outcome that cannot be proven
+ * is reported as unclear and left to the operator. Pure.
  *
- * What the statement does to the schema was found out on a shadow beforehand and stands in its row. Only
- * where it does not is the statement judged by its words.
+ * The statement's effect on the schema was predicted on a shadow and is stored in its row. Only without a prediction is
+ * the statement judged by its keywords.
  */
 
 import { isAtomicSchemaChange } from './allowed-statement.ts';
@@ -14,26 +14,26 @@ import type { MigrationFile } from './migration-set.ts';
 import { describeDifference, difference, type SchemaChange } from './schema-difference.ts';
 import { dropsTables } from './temporary-tables.ts';
 
-/** The schema as it is now. */
+/** The database's current schema. */
 export interface LiveSchema {
   readonly fingerprint: string;
   readonly objects: Schema;
-  /** Names of tables whose changes are not undone by a rollback or a crash. */
+  /** The names of the tables whose changes survive a rollback or a crash. */
   readonly notTransactional: readonly string[];
-  /** What the interrupted statement was to change, when the journal knows. */
+  /** The interrupted statement's predicted changes, if the journal has them. */
   readonly changes?: SchemaChange;
-  /** What the interrupted statement was to make, alter or drop in another database. */
+  /** The object in another database that the interrupted statement creates, alters or drops. */
   readonly elsewhere?: string;
 }
 
 export type Recovery =
-  /** Nothing of it is in the database, or it may be run twice: it can be run. */
+  /** Nothing of it is in the database, or it is safe to run twice, so it can be run. */
   | { readonly kind: 'not-applied' }
-  /** All of it is: only the journal has to be told. */
+  /** It is fully applied, and only the journal must be updated. */
   | { readonly kind: 'applied' }
   | { readonly kind: 'unclear'; readonly reason: string };
 
-/** What has become of the statement of `row`, which is still `running`. */
+/** Returns the outcome of the statement in `row`, which is still `running`. */
 export function interruptedStatement(file: MigrationFile, row: JournalRow, live: LiveSchema): Recovery {
   const statement = file.statements[row.statement - 1];
   if (statement?.repeatable === true && statement.hash === row.hash) return { kind: 'not-applied' };
@@ -44,7 +44,7 @@ export function interruptedStatement(file: MigrationFile, row: JournalRow, live:
   return typeof outcome === 'string' ? unclear(file, row, outcome) : outcome;
 }
 
-/** What became of it, or why that can't be known. */
+/** Returns the outcome, or the reason why it cannot be determined. */
 function bySchema(sql: string, row: JournalRow, live: LiveSchema): Recovery | string {
   if (live.elsewhere !== undefined)
     return `it commits by itself, and this database shows no trace of ${live.elsewhere}`;
@@ -53,14 +53,14 @@ function bySchema(sql: string, row: JournalRow, live: LiveSchema): Recovery | st
   return byFingerprints(sql, { ...row, fingerprintAfter }, live);
 }
 
-/** Its transaction was never committed. */
+/** Handles a statement whose transaction was never committed. */
 function rolledBack(file: MigrationFile, row: JournalRow, { notTransactional }: LiveSchema): Recovery {
   if (notTransactional.length === 0) return { kind: 'not-applied' };
   const tables = notTransactional.join(', ');
   return unclear(file, row, `it may have changed tables that have no transactions (${tables})`);
 }
 
-/** Where nothing came of a single schema change another statement may stand in its place. */
+/** An edited statement may run if the original was a single schema change that had no effect. */
 function edited(file: MigrationFile, row: JournalRow, { fingerprint }: LiveSchema): Recovery {
   const { isSingle, fingerprintBefore, fingerprintAfter } = row;
   const wasToChange = fingerprintAfter !== undefined && fingerprintAfter !== fingerprintBefore;
@@ -75,7 +75,7 @@ function byFingerprints(
 ): Recovery | string {
   const after = row.fingerprintAfter;
   if (row.fingerprintBefore === after) {
-    // Only a temporary table was dropped, which has ended with its connection, or none.
+    // The statement dropped at most a temporary table, which vanished with its connection anyway.
     if (dropsTables(sql) && live.fingerprint === after) return { kind: 'not-applied' };
     return 'it commits by itself and leaves no trace in the schema';
   }
@@ -86,7 +86,7 @@ function byFingerprints(
   return ['the schema is neither as before it nor as after it', ...lines].join('\n    ');
 }
 
-/** Without a shadow nothing but its words tell that it is a single schema change. */
+/** Without a prediction, only its keywords can show that it is a single schema change. */
 function byWords(sql: string, row: JournalRow, live: LiveSchema): Recovery | string {
   const isUnchanged = row.fingerprintBefore === live.fingerprint;
   if (isAtomicSchemaChange(sql)) return { kind: isUnchanged ? 'not-applied' : 'applied' };
@@ -94,7 +94,7 @@ function byWords(sql: string, row: JournalRow, live: LiveSchema): Recovery | str
   return `it commits by itself, perhaps in several steps, and ${schema}`;
 }
 
-/** Each object that the statement was to change, and what it is now, in lines. */
+/** Describes the current state of each object that the statement was predicted to change. */
 function describeChanges(changes: SchemaChange, objects: Schema): string[] {
   const lines = changes.flatMap(({ object, expected, found: before }) => {
     const now = objects.get(object);

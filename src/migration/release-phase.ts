@@ -1,28 +1,31 @@
 /**
- * What of a set may be applied while instances of an older version work: everything that comes before the first
- * file marked `contract`. Pure. Versions are applied in order, so what comes behind a contract waits with it.
+ * Decides which files may be applied while instances of an older version are running: everything before the first file
+ * with the `contract` directive. Versions are applied in order, so later files wait with it. Pure.
  */
 import type { MigrationFile } from './migration-set.ts';
 import { compareVersions, isRepeatableVersion } from './migration-set.ts';
 
 /**
- * `expand`: what the new version needs before its first instance starts, and the old one survives.
- * `contract`: the rest, once no instance of an older version is left.
+ * `expand` is what the new version needs before its first instance starts, and what the old version tolerates.
+ * `contract` is the rest, which runs once no instance of an older version is left.
  */
 export type ReleasePhase = 'expand' | 'contract';
 
 type ContractFile = Pick<MigrationFile, 'file' | 'phase' | 'version'>;
 
 export interface Division<File> {
-  /** May be applied now, in this order. */
+  /** The files that may be applied now, in order. */
   readonly now: readonly File[];
-  /** Waits until no instance of an older version is left. */
+  /** The files that wait until no instance of an older version is left. */
   readonly later: readonly File[];
-  /** Why nothing may be applied: a file needs the contract before it. */
+  /** Set if nothing may be applied, because a file comes after a pending contract migration. */
   readonly problem?: string;
 }
 
-/** Divides what is pending, by rising version. @param fileOf what an entry is about */
+/**
+ * Divides the pending entries, which must be in version order.
+ * @param fileOf returns an entry's file
+ */
 export function divideByContract<Entry>(
   pending: readonly Entry[],
   fileOf: (entry: Entry) => Pick<MigrationFile, 'file' | 'phase' | 'version'>,
@@ -46,20 +49,20 @@ function tooFar(contract: string, behind: string): string {
   );
 }
 
-/** The last contract of a set: instances of a version before it can't work once it is applied. */
+/** Returns a set's last contract migration. Once it is applied, earlier versions of the application cannot work. */
 export function lastContract<File extends Pick<MigrationFile, 'phase'>>(
   files: readonly File[],
 ): File | undefined {
   return files.findLast(({ phase }) => phase === 'contract');
 }
 
-/** Whether a set has this contract or a later one. @param version of a contract */
+/** Returns whether a set has the contract migration with this version, or a later one. */
 export function hasContract(files: readonly ContractFile[], version: string): boolean {
   const own = lastContract(files)?.version;
   return own !== undefined && compareVersions(own, version) >= 0;
 }
 
-/** Why a version that has not these contract files can't come into force once they are applied. */
+/** Explains why a version without these contract files cannot become active once they are applied. */
 export function closedWayText(files: string): string {
   return (
     `${files} is applied and not among the migrations any more, so this version can't work. ` +
@@ -67,7 +70,10 @@ export function closedWayText(files: string): string {
   );
 }
 
-/** The contract of a set of which nothing is pending: only the last one says which versions can't come back. */
+/**
+ * Returns the contract status of a fully applied set. The last contract alone determines which versions cannot be
+ * rolled back to.
+ */
 export function appliedContract(files: readonly ContractFile[]): {
   readonly state: 'applied' | 'none';
   readonly files: readonly string[];
@@ -76,7 +82,7 @@ export function appliedContract(files: readonly ContractFile[]): {
   return last === undefined ? { state: 'none', files: [] } : { state: 'applied', files: [last.file] };
 }
 
-/** What is to be known before a contract is applied without a release. */
+/** Returns the warning for applying a contract migration outside a release. */
 export function contractWarning(files: readonly Pick<MigrationFile, 'file' | 'phase'>[]): string | undefined {
   const names = files.filter(({ phase }) => phase === 'contract').map(({ file }) => file);
   if (names.length === 0) return undefined;

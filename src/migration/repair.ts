@@ -1,6 +1,6 @@
 /**
- * Writes down what a human has found out about a statement that was interrupted: whether it is applied. Who
- * said so, when and why stays in the journal. Nothing else is ever changed by hand.
+ * Records the operator's decision on whether an interrupted statement was applied. The journal keeps who decided, when
+ * and why. This is the only manual change to the journal.
  */
 
 import type { RowDataPacket } from 'mysql2/promise';
@@ -13,15 +13,18 @@ import { withTarget } from './with-target.ts';
 
 export interface RepairOptions extends Omit<RunOptions, 'set' | 'shadow'> {
   readonly version: string;
-  /** From 1. */
+  /** The 1-based index in the file. */
   readonly statement: number;
   readonly outcome: 'applied' | 'not-applied';
-  /** Who says so; the account of the database is added. */
+  /** Who made the decision. The database account is appended. */
   readonly by: string;
   readonly reason: string;
 }
 
-/** Takes both locks. Throws `UserError` when there is no such statement that is not applied. */
+/**
+ * Takes both locks.
+ * @throws UserError if the journal has no such unapplied statement
+ */
 export async function repairMigration(options: RepairOptions): Promise<void> {
   await withTarget(options, async (target) => {
     const { connection, database } = target;

@@ -1,12 +1,13 @@
-/** Partitions that a database adds and drops by itself, such as one for each day. Pure. */
+/** Ignores partitions that a database rotates by itself, such as one for each day. Pure. */
 
 const rolling = /\b(?:ADD|DROP|REORGANIZE|EXCHANGE|CONVERT)\s+PARTITION\b/i;
-/** It ends the definition of a table. */
+/** The partition list ends a table's definition. */
 const list = /(\n PARTITION BY [^]*?)\n\(PARTITION [^]*\)$/;
 
 /**
- * Takes the partitions out of a definition if an event or a procedure changes some. `schemas` are what is there and what should
- * be: an account may not see the one, and the other may lack it.
+ * Returns a function that strips the partition list from a definition, if any event or procedure changes partitions.
+ * Pass both the live and the expected schema, because the account may not see the routine in one, and the other may
+ * lack it.
  */
 export function withoutRolledPartitions(
   ...schemas: Iterable<readonly [object: string, definition: string]>[]

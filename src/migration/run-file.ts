@@ -1,4 +1,4 @@
-/** Applies what is pending of one file. */
+/** Applies the pending statements of one file. */
 
 import type { Connection } from 'mysql2/promise';
 import { runBackfill } from './backfill/run-backfill.ts';
@@ -20,7 +20,7 @@ export interface AppliedFile {
   readonly durationMs: number;
 }
 
-/** In a clean session, with what the shadow says of statements. Throws as `runStatement` does. */
+/** Runs the file in a clean session, using the shadow's predictions. Throws like `runStatement`. */
 export async function runFile(
   work: Workplace,
   planned: PlannedFile,
@@ -49,7 +49,10 @@ export async function runFile(
   return done;
 }
 
-/** Brings the journal and the connection to where the file begins or goes on. @returns its first statement to be run */
+/**
+ * Prepares the journal and the session for starting or resuming the file.
+ * @returns the index of the first statement to run
+ */
 async function beginFile(
   work: Workplace,
   { file, from, session, recovery, again, journaled }: PlannedFile,
@@ -64,7 +67,7 @@ async function beginFile(
   return interrupted ? from + 1 : from;
 }
 
-/** Runs again what an earlier statement has left in a connection that has ended. */
+/** Reruns an earlier statement to recreate its session state, which was lost with the previous connection. */
 async function repeat(connection: Connection, file: MigrationFile, statement: Statement): Promise<void> {
   try {
     await connection.query(statement.sql);
@@ -75,7 +78,7 @@ async function repeat(connection: Connection, file: MigrationFile, statement: St
   }
 }
 
-/** Whether the next file needs a clean session. */
+/** Returns whether the next file needs a session reset. */
 export function leavesTraces({ file, session }: PlannedFile, expected: Expectations): boolean {
   return session.length > 0 || file.statements.some((one) => mayLeaveTraces(one.sql, expected.known(one)));
 }

@@ -1,4 +1,4 @@
-/** What somebody who runs migrations should know, though nothing has gone wrong. */
+/** Informational messages about a migration run. */
 
 import type { Expectations } from './expectations.ts';
 import { schemaFingerprint } from './fingerprint.ts';
@@ -7,7 +7,7 @@ import type { PlannedFile } from './plan.ts';
 import type { Workplace } from './run-statement.ts';
 import type { Foresight } from './shadow/foresight.ts';
 
-/** What is worth knowing before the statements run. */
+/** Returns the message about the dry run, if there is anything to say before the statements run. */
 export function foresightNote(foresight: Foresight): string | undefined {
   if (foresight.kind === 'unknown')
     return `without a shadow (${foresight.reason}): an interrupted statement will be judged by its words`;
@@ -16,7 +16,7 @@ export function foresightNote(foresight: Foresight): string | undefined {
   return `the schema is not what the files lead to: ${names}`;
 }
 
-/** A run that leaves another schema than on the shadow went well, but something is different here. */
+/** Reports a successful run whose resulting schema differs from the shadow's. */
 export async function tellSurprise(
   { beside, database, progress }: Workplace,
   planned: readonly PlannedFile[],

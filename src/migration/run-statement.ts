@@ -1,7 +1,7 @@
 /**
- * Runs one statement exactly once. The journal knows of it before it starts; a statement that changes data
- * is committed together with the news that it is applied. A statement that would have to wait for the
- * application gives up and is tried again, so that nobody queues behind it.
+ * Runs one statement exactly once. It is in the journal before it starts, and DML is committed together with its
+ * applied state. A statement that would wait for the application's locks gives up and is retried, so that no query
+ * queues behind it.
  */
 
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
@@ -32,9 +32,9 @@ import {
 } from './statement-error.ts';
 import { tagged } from './statement-tag.ts';
 
-/** Where a run of migrations works. */
+/** The context of a migration run. */
 export interface Workplace {
-  /** Runs the statements. */
+  /** The connection that runs the statements. */
   readonly connection: Connection;
   readonly beside: ConnectionBeside;
   readonly database: string;
@@ -46,25 +46,25 @@ export interface Workplace {
   readonly blockedMs: number;
   readonly large: LargeTables;
   readonly ownCommits: OwnCommits;
-  /** URLs of replicas that a backfill must not leave behind. */
+  /** The URLs of the replicas that a backfill waits for. */
   readonly replicas: readonly string[];
-  /** Where Holdfast runs the database with several servers. */
+  /** The topology, if Holdfast runs the database with several servers. */
   readonly topology?: SeveralServers | undefined;
 }
 
 export interface Task {
   readonly file: MigrationFile;
   readonly statement: Statement;
-  /** What the shadow says of it; without it the schema is read before the statement runs. */
+  /** The shadow's prediction. Without one, the schema is read before the statement runs. */
   readonly expected?: Expectation;
-  /** What comes next in the file, when the shadow says something of it. */
+  /** The file's next statement, if it has a prediction. */
   readonly next?: { readonly statement: Statement; readonly expected: Expectation };
 }
 
 /**
- * Runs `task` and writes it into the journal. Throws `MigrationFailure` when the server refuses it,
- * `OperationError` when the connection is lost: what has become of the statement is found out by the next
- * run. Rejects with the reason of the signal when that ends it.
+ * Runs `task` and records it in the journal. It rejects with the signal's reason if it is aborted.
+ * @throws MigrationFailure if the server rejects the statement
+ * @throws OperationError if the connection is lost; the next run then determines the outcome
  */
 export async function runStatement(work: Workplace, task: Task): Promise<void> {
   await tellLockedRows(work, task);
@@ -92,13 +92,16 @@ export async function runStatement(work: Workplace, task: Task): Promise<void> {
   }
 }
 
-/** Read without what the file has set, and without its temporary tables, which hide others of their names. */
+/**
+ * Reads the fingerprint on the second connection, which is unaffected by the file's settings and by temporary tables
+ * that hide real ones.
+ */
 async function fingerprintNow({ beside, database }: Workplace): Promise<string> {
   return schemaFingerprint(await beside.connection(), database);
 }
 
 export interface Failure {
-  /** Nothing of it was applied, and it can be tried again. */
+  /** Nothing was applied, and the statement can be retried. */
   readonly blocked: boolean;
   readonly error: MigrationFailure;
 }
@@ -119,7 +122,7 @@ async function tryStatement(work: Workplace, task: Task): Promise<Failure | unde
   }
 }
 
-/** Opens the transaction in which the statement runs, its row being there or in it. */
+/** Opens the statement's transaction. Its journal row is either already committed or part of that transaction. */
 async function open(
   { journal, lease, ownCommits }: Workplace,
   task: Task & { readonly expected: Expectation },
@@ -131,7 +134,7 @@ async function open(
   await journal.beginning(task, lease);
 }
 
-/** @returns what the server answers */
+/** @returns the server's response */
 async function send(work: Workplace, task: Task): Promise<unknown> {
   const { sql } = task.statement;
   const plain = (): Promise<unknown> =>
@@ -139,7 +142,7 @@ async function send(work: Workplace, task: Task): Promise<unknown> {
   return isPlainSetting(sql) ? sendSetting(work.connection, sql) : sendGuarded(work, plain, task);
 }
 
-/** Tells the journal that the statement is applied, in the same commit wherever there is still one to make. */
+/** Records the statement as applied, in the same commit if its transaction is still open. */
 async function finish(
   { journal, lease, ownCommits }: Workplace,
   task: Task & { readonly expected: Expectation },
@@ -156,7 +159,7 @@ async function finish(
   await journal.finish(task, lease, begins);
 }
 
-/** Whether a crash after it leaves a schema that says that it is applied; see recovery.ts. */
+/** Returns whether the schema alone would prove after a crash that the statement was applied. See recovery.ts. */
 function isEvident({ before, after, isSingle }: Expectation): boolean {
   return isSingle === true && after !== undefined && after !== before;
 }
@@ -165,14 +168,14 @@ export type TransactionState = 'open' | 'committed' | 'unknown';
 
 const statusInTransaction = 1;
 
-/** What the server says of the transaction with its answer (SERVER_STATUS_IN_TRANS of its protocol). */
+/** Reads the transaction state from the protocol's SERVER_STATUS_IN_TRANS flag. */
 export function transactionAfter(result: unknown): TransactionState {
   const { serverStatus } = result as Partial<ResultSetHeader>;
   if (serverStatus === undefined) return 'unknown';
   return (serverStatus & statusInTransaction) === 0 ? 'committed' : 'open';
 }
 
-/** Undoes what can be undone and writes the outcome into the journal. */
+/** Rolls back what it can, and records the outcome in the journal. */
 export async function settle(
   work: Workplace,
   task: Task,
@@ -196,7 +199,7 @@ export async function settle(
   return { blocked: false, error: wrap(`${reason}; a part of the statement may have been applied`) };
 }
 
-/** An error means that a single statement did nothing; one that runs others may have done some of them. */
+/** A single statement that fails has done nothing, but one that runs other statements may have completed some. */
 async function leftNothing(work: Workplace, task: Task, before: string): Promise<boolean> {
   const { sql } = task.statement;
   const isSingle = task.expected?.isSingle ?? isAtomicSchemaChange(sql);

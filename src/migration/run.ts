@@ -1,6 +1,6 @@
 /**
- * Applies a set of migrations to a database: takes the locks, asks the plan, finds out on a shadow what it
- * will do, carries it out. It can be ended anywhere, and called again: every statement is applied once.
+ * Applies a migration set to a database: takes the locks, plans, does a dry run on a shadow, and runs the plan. It can
+ * be interrupted anywhere and called again, and applies every statement exactly once.
  */
 
 import type { SeveralServers } from '../app/several-servers.ts';
@@ -32,35 +32,37 @@ import { foreseeGuarded, type GuardedPlan } from './tables/table-guard.ts';
 import { withTarget } from './with-target.ts';
 
 export interface RunOptions {
-  /** The migrator's URL of the database; see connection-url.ts. */
+  /** The migrator's database URL. See connection-url.ts. */
   readonly url: string;
   readonly set: MigrationSet;
-  /** Ends the statement that is running; what it did is undone or found by the next run. */
+  /** Kills the running statement. Its effect is rolled back, or the next run detects it. */
   readonly signal: AbortSignal;
   readonly progress: ReportProgress;
-  /** What of the set; without it everything, in order, and it is told what a contract means. */
+  /**
+   * The part of the set to apply. By default everything is applied in order, with a warning about contract migrations.
+   */
   readonly phase?: ReleasePhase;
-  /** Where a shadow may be made; without it an interrupted statement is judged by its words. */
+  /** Where a shadow may be created. Without one, an interrupted statement is judged by its keywords. */
   readonly shadow?: ShadowSettings;
   /** How long to wait for another migrator, in ms. */
   readonly lockWaitMs?: number;
-  /** After how long without a sign of life of its holder the lease is taken over, in ms. */
+  /** After how many ms without a heartbeat the lease may be taken over. */
   readonly leaseLifeMs?: number;
   /** How long the application may block one statement, in ms. */
   readonly blockedMs?: number;
-  /** Larger tables are only copied where the file allows it. */
+  /** A table with more bytes than this is copied only if the file allows it. */
   readonly largeBytes?: number;
-  /** URLs of replicas that a backfill must not leave behind. */
+  /** The URLs of the replicas that a backfill waits for. */
   readonly replicas?: readonly string[];
 }
 
-/** What one run has done. */
+/** The result of one run. */
 export interface MigrationReport {
   /** The files whose last statement was applied by this run. */
   readonly applied: readonly AppliedFile[];
   /** How many files of the set had been applied before. */
   readonly before: number;
-  /** Names of the files that wait until no instance of an older version is left; of the phase `expand`. */
+  /** In the `expand` phase, the names of the files that wait until no instance of an older version is left. */
   readonly later: readonly string[];
   readonly durationMs: number;
 }
@@ -69,9 +71,10 @@ const defaultLockWaitMs = 10 * 60_000;
 const defaultBlockedMs = 5 * 60_000;
 
 /**
- * Brings the database of `url` to the state of `set`. Throws `MigrationRefused` when journal and files don't
- * fit together, `MigrationFailure` when the server refuses a statement, `UserError` and `OperationError` for
- * what is wrong with the URL, the server, its rights or the connection.
+ * Brings the database at `url` to the state of `set`.
+ * @throws MigrationRefused if the journal and the files do not match
+ * @throws MigrationFailure if the server rejects a statement
+ * @throws UserError or OperationError for a problem with the URL, the server, the privileges or the connection
  */
 export async function runMigrations(options: RunOptions): Promise<MigrationReport> {
   const startedAt = performance.now();
@@ -85,7 +88,7 @@ export async function runMigrations(options: RunOptions): Promise<MigrationRepor
   };
 }
 
-/** How long and with whom to wait for the locks. */
+/** Extracts the lock options from the run options. */
 export function lockWishes(options: Omit<RunOptions, 'set'>): LockWishes {
   const { url, signal, progress, lockWaitMs = defaultLockWaitMs, leaseLifeMs } = options;
   return { url, signal, progress, waitMs: lockWaitMs, ...(leaseLifeMs === undefined ? {} : { leaseLifeMs }) };
@@ -120,13 +123,13 @@ interface Run {
   readonly session: CleanSession;
   readonly beside: ConnectionBeside;
   readonly lease: HeldLease;
-  /** What is left for another phase. */
+  /** The files that are left for a later phase. */
   readonly later: readonly MigrationFile[];
   readonly isCluster: boolean;
   readonly topology: SeveralServers | undefined;
 }
 
-/** To be called with both locks. */
+/** The caller must hold both locks. */
 async function applyPending(site: Site, run: Run): Promise<AppliedFile[]> {
   const { options, session, later, topology } = run;
   const { signal, progress, shadow } = options;
@@ -151,14 +154,17 @@ async function applyPending(site: Site, run: Run): Promise<AppliedFile[]> {
   }
 }
 
-/** Tells what is worth knowing before the statements run. @returns what the shadow says of them */
+/**
+ * Reports the notes that precede the run.
+ * @returns the shadow's predictions
+ */
 function announce({ foresight, notes }: GuardedPlan, progress: ReportProgress): ForeseenSteps | undefined {
   for (const text of [foresightNote(foresight), ...notes])
     if (text !== undefined) progress({ kind: 'note', text });
   return foresight.kind === 'known' ? foresight.steps : undefined;
 }
 
-/** What the shadow has told is kept when it has come to its end. */
+/** Waits for the dry run, because its result is cached only if it finishes. */
 async function tellUnfinished({ progress }: Workplace, steps: ForeseenSteps | undefined): Promise<void> {
   const reason = await steps?.finish();
   if (reason !== undefined) progress({ kind: 'note', text: `the shadow did not come to the end: ${reason}` });
@@ -204,10 +210,10 @@ async function runFiles(
   }
 }
 
-/** Leaves a journal that is complete, where that is still possible: otherwise the schema tells the next run. */
+/** Writes any deferred journal record if that is still possible. Otherwise the next run infers it from the schema. */
 async function tellRest({ connection, journal, lease }: Workplace): Promise<void> {
   try {
-    // A statement that was not sent any more may have left its transaction open.
+    // A statement that was never sent may have left its transaction open.
     await connection.query('ROLLBACK');
     await journal.tell(lease);
   } catch {

@@ -1,21 +1,23 @@
-/** Where two schemas differ, object by object. Pure. */
+/** Compares two schemas object by object. Pure. */
 
 import type { Schema } from './fingerprint.ts';
 import { lineDifference } from './line-difference.ts';
 
 export interface ObjectDifference {
-  /** Such as `table member`. */
+  /** For example, `table member`. */
   readonly object: string;
-  /** What defines it where it is expected; none when it should not be there. */
+  /** The expected definition. It is absent if the object should not exist. */
   readonly expected?: string;
-  /** What defines it where it was found; none when it is not there. */
+  /** The actual definition. It is absent if the object does not exist. */
   readonly found?: string;
 }
 
-/** What one statement changes: `expected` is how an object is after it, `found` how it was before. */
+/**
+ * One statement's changes. Here `expected` is an object's definition after the statement, and `found` the one before.
+ */
 export type SchemaChange = readonly ObjectDifference[];
 
-/** Every object that is not the same in both, by name. */
+/** Returns every object that differs, sorted by name. */
 export function schemaDifference(expected: Schema, found: Schema): ObjectDifference[] {
   const names = [...new Set([...expected.keys(), ...found.keys()])].toSorted();
   return names
@@ -23,7 +25,7 @@ export function schemaDifference(expected: Schema, found: Schema): ObjectDiffere
     .filter(({ expected, found }) => expected !== found);
 }
 
-/** The differences as lines for people: `-` is expected, `+` was found. */
+/** Formats differences for the user, with `-` for expected lines and `+` for actual ones. */
 export function describeDifference(differences: readonly ObjectDifference[]): string[] {
   return differences.flatMap(({ object, expected, found }) => {
     if (found === undefined) return [`${object}: is missing`];
@@ -32,7 +34,7 @@ export function describeDifference(differences: readonly ObjectDifference[]): st
   });
 }
 
-/** What a statement does, as lines for people: `-` was, `+` will be. */
+/** Formats a statement's changes for the user, with `-` for old lines and `+` for new ones. */
 export function describeChange(change: SchemaChange): string[] {
   return change.flatMap(({ object, expected: after, found: before }) => {
     if (before === undefined) return [`${object}: is made`];
@@ -41,7 +43,7 @@ export function describeChange(change: SchemaChange): string[] {
   });
 }
 
-/** One object's difference, without the side that has no such object. */
+/** Builds one object's difference, omitting a side on which it does not exist. */
 export function difference(
   object: string,
   expected: string | undefined,

@@ -1,8 +1,11 @@
-/** A setting of the session, some of which the server refuses inside a transaction, such as binlog_format. */
+/** Sends a session setting. The server refuses some settings, such as binlog_format, inside a transaction. */
 
 import type { Connection } from 'mysql2/promise';
 
-/** Sends it in the transaction that is open, or else after ending that, in which nothing was done. @returns the answer */
+/**
+ * Sends it in the open transaction. If that fails, it rolls back the still empty transaction and retries.
+ * @returns the server's response
+ */
 export async function sendSetting(connection: Connection, sql: string): Promise<unknown> {
   try {
     return (await connection.query(sql))[0];

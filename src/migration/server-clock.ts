@@ -1,19 +1,19 @@
 /**
- * What time it is on the server, by the clock of this process: a file may set what the server says in the session in which it
- * runs (`SET timestamp`), and the journal is written in the same one.
+ * Tracks the server's time with this process's clock. The journal is written in the same session as the migration, and
+ * a file may change that session's time with `SET timestamp`.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
 export class ServerClock {
-  /** The server's time when this process had been running for 0 ms, in ms since 1970. */
+  /** The server's time at `performance.now()` zero, in ms since 1970. */
   readonly #origin: number;
 
   private constructor(origin: number) {
     this.#origin = origin;
   }
 
-  /** To be read in a session in which nothing has been set. */
+  /** Call it in a session whose time has not been changed. */
   static async read(connection: Connection): Promise<ServerClock> {
     const [[found]] = await connection.query<RowDataPacket[]>(
       "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000 AS ms",
@@ -21,7 +21,7 @@ export class ServerClock {
     return new ServerClock(Number(found?.['ms']) - performance.now());
   }
 
-  /** UTC, as DATETIME(3) takes it. */
+  /** Returns the UTC time in the format of DATETIME(3). */
   now(): string {
     return new Date(this.#origin + performance.now()).toISOString().slice(0, -1).replace('T', ' ');
   }

@@ -1,14 +1,14 @@
 /**
- * Variables of a server that decide what becomes of a statement, or how a definition is written. They may be any of hundreds:
- * so everything is told that is not as usual, but for what is about the machine.
+ * Reads the server variables that affect a statement's outcome or how a definition is printed. Any of hundreds might,
+ * so it reads every variable with a non-default value, except those about the machine.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
-/** Values by name, as SET takes them. */
+/** Values by name, in the form that SET accepts. */
 export type Variables = Readonly<Record<string, string | number>>;
 
-/** Words of names of variables about memory, files, networks, logs, replication and the server's own work. */
+/** Name parts of the variables about memory, files, networking, logs, replication and background work. */
 const aboutMachine = new Set(
   (
     'adaptive allowlist binlog buffer cache checkpoint commit concurrency connect connection connections defragment dir ' +
@@ -17,7 +17,7 @@ const aboutMachine = new Set(
     'secure size slave socket spin ssl sync tcp thread threads throttle timeout tls undo warnings wsrep'
   ).split(' '),
 );
-/** These the shadow has as it needs them, or the session sets them, or they change messages only. */
+/** Variables that the shadow or the session sets itself, or that affect only messages. */
 const own = new Set([
   'autocommit',
   'completion_type',
@@ -29,15 +29,15 @@ const own = new Set([
 ]);
 
 const unusual = {
-  /** The server is not as it comes. */
+  /** Global values that differ from MariaDB's defaults. */
   server: { value: 'GLOBAL_VALUE', usual: 'DEFAULT_VALUE', scope: '%' },
-  /** A new connection is not as the server says: it may set something at once, or limit an account. */
+  /** Session values that differ from the global ones, because of an init statement or an account's limit. */
   session: { value: 'SESSION_VALUE', usual: 'GLOBAL_VALUE', scope: 'SESSION' },
 } as const;
 
 const numbers = /^(?:BIGINT|INT|DOUBLE)/;
 
-/** Read from what the server says of itself, which every account may see. */
+/** Reads the non-default variables from information_schema, which every account may see. */
 export async function readUnusual(connection: Connection, of: keyof typeof unusual): Promise<Variables> {
   const { value, usual, scope } = unusual[of];
   const [rows] = await connection.query<RowDataPacket[]>(
@@ -54,7 +54,7 @@ export async function readUnusual(connection: Connection, of: keyof typeof unusu
   );
 }
 
-/** Whether a variable may change what becomes of a statement. Pure. */
+/** Returns whether a variable may affect a statement's outcome. Pure. */
 export function matters(name: string): boolean {
   return !own.has(name) && !name.split('_').some((word) => aboutMachine.has(word));
 }

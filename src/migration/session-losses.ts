@@ -1,6 +1,6 @@
 /**
- * Which statements of a file need something of the connection that can't be made again once that has ended. Pure. Each
- * statement is looked at once, with what the ones before it have left: a file may have very many.
+ * Finds the statements of a file that need session state which cannot be recreated after a lost connection. It makes a
+ * single pass, since a file may have very many statements. Pure.
  */
 
 import type { Statement } from './migration-set.ts';
@@ -16,16 +16,16 @@ import {
   type TemporaryTables,
 } from './temporary-tables.ts';
 
-/** A file that was interrupted behind statement `since`, or a later one before `needing`, does not go on by itself. */
+/** A file cannot resume by itself if it was interrupted after statement `since` and before `needing`. */
 export interface Loss {
-  /** Index of the statement that has left it. */
+  /** The index of the statement that created the state. */
   readonly since: number;
-  /** The statement that can't be run without it. */
+  /** The statement that cannot run without it. */
   readonly needing: Statement;
   readonly why: string;
 }
 
-/** All of them, in the order of the statements that need something. */
+/** Returns all losses, in the order of the statements that need the state. */
 export function lossesOf(statements: readonly Statement[]): Loss[] {
   const variables = new SessionVariables();
   const prepared: PreparedStatements = new Map();
@@ -66,7 +66,7 @@ function tableLost({ sql }: Statement, key: string, table: TemporaryTable): Foun
   if (remade || !needsTable(sql, key, table)) return undefined;
   const made = madeTable(sql);
   const isMadeAnew = made !== undefined && bareName(made) === key;
-  // Where it is only dropped, another one can stand in for it.
+  // If the table is only dropped, an empty stand-in will do.
   if (isMadeAnew || (!isRenamed && dropsTables(sql))) return undefined;
   const why =
     `may need the temporary table ${name}, which has ended with the connection that made it. Make it again above that ` +

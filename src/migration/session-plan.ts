@@ -1,7 +1,8 @@
 /**
- * What a new connection needs before a file can go on at one of its statements. Pure. Settings, variables, prepared
- * statements and temporary tables end with their connection. They are made again where that certainly makes the same;
- * otherwise a file whose other statements need them does not go on: without them, those could change something else.
+ * Plans how to restore the session before a file resumes at one of its statements. Settings, variables, prepared
+ * statements and temporary tables are lost with their connection. They are recreated if that certainly gives the same
+ * state. Otherwise a file that still needs them does not resume, because its statements could have a different effect.
+ * Pure.
  */
 
 import type { MigrationFile, Statement } from './migration-set.ts';
@@ -16,18 +17,18 @@ import { SessionVariables } from './session-variables.ts';
 import { bareName, dropsTables, madeTable, needsTable, temporaryTables } from './temporary-tables.ts';
 
 export type SessionPlan =
-  /** Statements to run, in this order. */
+  /** The statements to run, in order. */
   | { readonly kind: 'repeat'; readonly statements: readonly Statement[] }
   | { readonly kind: 'lost'; readonly needing: Statement; readonly reason: string };
 
-/** What is to be done for one thing that the connection had. */
+/** How to restore one piece of session state. */
 interface Remainder {
   readonly repeat?: readonly Statement[];
-  /** For what is only taken away: something of its name. */
+  /** Creates a dummy of the same name, for something that is only dropped later. */
   readonly standIn?: Statement;
 }
 
-/** How the connection is brought to where it was before statement `from`. */
+/** Returns how to restore the session to its state before statement `from`. */
 export function sessionBefore(file: MigrationFile, from: number): SessionPlan {
   const before = file.statements.slice(0, from - 1);
   const after = file.statements.slice(from - 1);
@@ -45,13 +46,13 @@ export function sessionBefore(file: MigrationFile, from: number): SessionPlan {
 }
 
 /**
- * From which statements on an interrupted run does not go on by itself, as a later one needs what they have left in the
- * connection and that can't be made again. For each the first one that needs it.
+ * Finds the statements after which an interrupted run cannot resume, because their session state cannot be recreated.
+ * It maps each to the first later statement that needs that state.
  */
 export function unrepeatable(file: MigrationFile): ReadonlyMap<Statement, Statement> {
   const bySince = Map.groupBy(lossesOf(file.statements), ({ since }) => since);
   const found = new Map<Statement, Statement>();
-  // Behind every statement before this one something is lost.
+  // Every statement before this index is already covered by a loss.
   let lostUntil = 0;
   for (const statement of file.statements) {
     const losses = bySince.get(statement.index);
@@ -64,7 +65,10 @@ export function unrepeatable(file: MigrationFile): ReadonlyMap<Statement, Statem
   return found;
 }
 
-/** Nothing that is needed is lost, as for the tables: it is made again, or stood in for where it is only taken away. */
+/**
+ * Nothing that is needed is lost at this point. As with tables, state is recreated, or replaced by a stand-in if it is
+ * only dropped.
+ */
 function variablesAndPrepared(before: readonly Statement[], after: readonly Statement[]): Remainder[] {
   const variables = new SessionVariables();
   const prepared: PreparedStatements = new Map();

@@ -1,10 +1,10 @@
-/** Whether a statement may have left something in its session, so that the next file needs a clean one. Pure. */
+/** Decides whether a statement may have left session state, so that the next file needs a reset. Pure. */
 
 import type { Expectation } from './journal-writing.ts';
 
 /**
- * What is known to be one schema change leaves nothing, unless it is about a temporary table, which the schema does not show,
- * or selects, which may set variables.
+ * A known single schema change leaves no state. The exceptions are temporary tables, which the schema does not show,
+ * and a SELECT, which may set variables.
  */
 export function mayLeaveTraces(sql: string, outcome: Expectation | undefined): boolean {
   if (outcome?.isSingle !== true || outcome.after === undefined) return true;

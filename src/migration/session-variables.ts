@@ -1,12 +1,12 @@
 /**
- * Which variables of a connection can be set again as they were. Pure. A value that was written out, or put together from
- * such ones, is the same the next time. One that was read from a table, the clock or a routine need not be: it is lost.
+ * Tracks which session variables can be restored. A literal, or a value built from literals, is the same the next time.
+ * A value that came from a table, the clock or a routine may not be, so it counts as lost. Pure.
  */
 
 import { leadingTokens, leadingWords, setsSession, type LeadingToken } from './allowed-statement.ts';
 import type { Statement } from './migration-set.ts';
 
-/** Functions that answer the same for the same values. */
+/** Deterministic functions. */
 const sureFunctions = new Set([
   'COALESCE',
   'CONCAT',
@@ -22,17 +22,20 @@ const changing =
 const userVariable = /(?<![\w@`'"])@([`'"]?)([\w$.]+)\1/g;
 const selectedInto = /\bINTO\s+@[^\s,]+(?:\s*,\s*@[^\s,]+)*/gi;
 
-/** Indexes of the statements that gave names their lost values, in their order. */
+/** Maps each lost variable to the index of the statement that set it, in statement order. */
 type Lost = Map<string, number>;
 
-/** Follows what the statements of a file set. */
+/** Tracks the variables that a file's statements set. */
 export class SessionVariables {
-  /** As `@name` in lower case. */
+  /** User variables, as lower-case `@name`. */
   readonly #ofUsers: Lost = new Map();
-  /** In upper case. */
+  /** System variables, in upper case. */
   readonly #ofServer: Lost = new Map();
 
-  /** To be told of every statement that has run. @returns whether it is to be run again for what it sets */
+  /**
+   * Call it for every statement that has run.
+   * @returns whether the statement must be rerun to restore its variables
+   */
   ran({ sql, repeatable, index }: Statement): boolean {
     if (setsSession(sql)) {
       const settings = settingsOf(sql);
@@ -46,12 +49,12 @@ export class SessionVariables {
     return isSame && names.length > 0;
   }
 
-  /** Whether all variables that the text names can be set again. */
+  /** Returns whether all variables in the text can be restored. */
   knows(sql: string): boolean {
     return !namesIn(sql).some((name) => this.#ofUsers.has(name));
   }
 
-  /** Index of the first statement that gave a variable a value which is lost and which the next statement uses. */
+  /** Returns the index of the first statement that set a lost variable which this statement uses. */
   lostSince({ sql }: Statement): number | undefined {
     if (this.#ofUsers.size + this.#ofServer.size === 0) return undefined;
     const since = setsSession(sql)
@@ -60,7 +63,7 @@ export class SessionVariables {
     return since.length === 0 ? undefined : Math.min(...since);
   }
 
-  /** Whatever is run depends on the server's variables, and what a routine reads is not seen. */
+  /** Every statement depends on the system variables, and a routine may read any user variable. */
   #usedBy(sql: string): number[] {
     const runsOthers = ['BEGIN', 'CALL', 'EXECUTE'].includes(leadingWords(sql, 1)[0] ?? '');
     const ofUsers = runsOthers
@@ -79,7 +82,7 @@ export class SessionVariables {
 
   #mark(name: string, isSame: boolean, index: number): void {
     const lost = this.#lostOf(name);
-    // Taken out first: what is set again goes to the end.
+    // Deleting first moves a reassigned variable to the end of the map.
     lost.delete(name);
     if (!isSame) lost.set(name, index);
   }
@@ -94,18 +97,18 @@ export class SessionVariables {
   }
 }
 
-/** The least index, in a list; an empty one when nothing is lost. */
+/** Returns the lowest index as a list, which is empty if nothing is lost. */
 function firstOf(lost: Lost): number[] {
   const { value } = lost.values().next();
   return value === undefined ? [] : [value];
 }
 
-/** Names of users' variables, as `@name`; one inside a string counts too: better one too many. */
+/** Returns the user variables as `@name`. A match inside a string counts too, since a false positive is harmless. */
 function namesIn(sql: string): string[] {
   return [...sql.matchAll(userVariable)].map(([, , name = '']) => `@${name.toLowerCase()}`);
 }
 
-/** Variables that a statement other than SET may set. */
+/** Returns the variables that a statement other than SET may assign. */
 function assignedInside(sql: string): string[] {
   const isWhole = /:=/.test(sql) || ['BEGIN', 'CALL'].includes(leadingWords(sql, 1)[0] ?? '');
   return isWhole ? namesIn(sql) : (sql.match(selectedInto) ?? []).flatMap(namesIn);
@@ -113,7 +116,7 @@ function assignedInside(sql: string): string[] {
 
 interface Word {
   readonly kind: LeadingToken['kind'];
-  /** In upper case; a user's variable as `@name` in lower case. */
+  /** The text in upper case, or lower-case `@name` for a user variable. */
   readonly text: string;
 }
 
@@ -122,7 +125,7 @@ interface Setting {
   readonly value: readonly Word[];
 }
 
-/** What a SET sets, one by one. `SET NAMES x` and `SET ROLE x` set NAMES and ROLE. */
+/** Splits a SET into its assignments. `SET NAMES x` and `SET ROLE x` assign NAMES and ROLE. */
 function settingsOf(sql: string): Setting[] {
   const settings: Word[][] = [[]];
   let depth = 0;
@@ -139,7 +142,7 @@ function settingsOf(sql: string): Setting[] {
   });
 }
 
-/** The words of a statement, in which the name of a user's variable is one. */
+/** Returns a statement's tokens, with each user variable as one token. */
 function wordsOf(sql: string): Word[] {
   const words: Word[] = [];
   let end = 0;

@@ -1,7 +1,7 @@
 /**
- * Reads a folder of migrations, named as Flyway, golang-migrate or dbmate have it, as a MigrationSet. Files
- * that don't end in .sql, folders and what undoes a migration are left alone; any other .sql file that can't
- * be applied is an error, as is all that is wrong with its content. All problems are told at once.
+ * Reads a folder of Flyway, golang-migrate or dbmate migrations as a MigrationSet. It ignores subfolders, down
+ * migrations and files that do not end in .sql. Any other .sql file that cannot be applied is an error, and so is
+ * invalid content. All problems are reported at once.
  */
 
 import { readFileSync, type Dirent } from 'node:fs';
@@ -24,19 +24,22 @@ import { parseFile } from './parse-file.ts';
 import { placeholderFile, readPlaceholders, type Placeholders } from './placeholders.ts';
 import { decodeText, guessText } from './text.ts';
 
-/** One file of the folder as it is on the disk. */
+/** One file of the folder, with its raw content. */
 export interface SourceFile {
   readonly file: string;
   readonly content: Uint8Array;
 }
 
-/** Reads and parses the folder. Throws `UserError` when there is none or something in it is wrong. */
+/**
+ * Reads and parses the folder.
+ * @throws UserError if it does not exist or has an invalid file
+ */
 export async function readMigrations(folder: string): Promise<MigrationSet> {
   const entries = await visibleEntries(folder);
   const files = entries.filter(
     (entry) => !entry.isDirectory() && (isSql(entry.name) || isSettings(entry.name)),
   );
-  // Small files, of which each takes less time than four turns through Node's pool of threads.
+  // The files are small, so a synchronous read is faster than four trips through Node's thread pool.
   const sources = files.map(({ name }) => ({ file: name, content: readFileSync(join(folder, name)) }));
   const set = parseMigrations(folder, sources);
   return { ...set, notes: [...set.notes, ...(await notesOnFolders(folder, entries))] };
@@ -56,7 +59,7 @@ function isSql(name: string): boolean {
   return /\.sql$/i.test(name);
 }
 
-/** Of Flyway, for all files or for the one that it is named after. */
+/** Recognizes Flyway's settings files: the common one, and those for a single migration. */
 function isSettings(name: string): boolean {
   return name === placeholderFile || /\.sql\.conf$/i.test(name);
 }
@@ -72,7 +75,7 @@ async function visibleEntries(folder: string): Promise<Dirent[]> {
   }
 }
 
-/** What is to be said of a folder. */
+/** The errors and notes about a folder. */
 interface Findings {
   readonly problems: string[];
   readonly notes: string[];
@@ -83,8 +86,9 @@ interface ReadFile extends SourceFile {
 }
 
 /**
- * Parses the files of a folder, whose name is for messages only, Flyway's files of settings among them. Throws `UserError`
- * with all problems, those of files that can't be run among them, which alone are none: see `obstaclesOf`.
+ * Parses a folder's files, including Flyway's settings files. `folder` is used only in messages.
+ * @throws UserError that lists all problems. Blockers (see `obstaclesOf`) are listed too, but do not cause an error by
+ * themselves.
  */
 export function parseMigrations(folder: string, sources: readonly SourceFile[]): MigrationSet {
   const settings = sources.filter(({ file }) => isSettings(file));
@@ -113,7 +117,7 @@ export function parseMigrations(folder: string, sources: readonly SourceFile[]):
   };
 }
 
-/** Whoever comes from Flyway with its settings elsewhere would otherwise get the text without a word. */
+/** Without this note, a Flyway user whose settings are elsewhere would silently get the literal text. */
 function notesOnLiterals(files: readonly MigrationFile[]): string[] {
   const names = files
     .filter(({ literalPlaceholder }) => literalPlaceholder !== undefined)
@@ -129,7 +133,7 @@ function textOf(source: SourceFile | undefined): string {
   return new TextDecoder().decode(source?.content);
 }
 
-/** Flyway runs a file only where the settings beside it say so. */
+/** Rejects Flyway's `shouldExecute` setting, which runs a file only under a condition. */
 function conditionsIn(source: SourceFile): string[] {
   const line = textOf(source)
     .split('\n')
@@ -148,7 +152,7 @@ interface Manner {
   readonly findings: Findings;
 }
 
-/** The file, unless it is none that is applied. */
+/** Returns the parsed file, or nothing if it is not a migration to apply. */
 function parseSource(
   { file, content, name }: ReadFile,
   { format, placeholders, findings }: Manner,
@@ -161,7 +165,7 @@ function parseSource(
   return [parsed.file];
 }
 
-/** Each problem begins with its file. */
+/** Sorts problems by the file name that each one starts with. */
 function byFile(problems: readonly string[]): string[] {
   const fileOf = (problem: string): string => problem.slice(0, problem.indexOf(':'));
   return problems.toSorted((a, b) => Number(fileOf(a) > fileOf(b)) - Number(fileOf(a) < fileOf(b)));
@@ -172,7 +176,7 @@ function idOf(files: readonly MigrationFile[], settings: readonly string[] = [])
   return sha256([...list, ...settings].join(''));
 }
 
-/** What a file of another name is told, where Flyway's names are no help. */
+/** The message for a badly named file in a folder that does not use Flyway's format. */
 const expectedName: Partial<Record<MigrationFormat, string>> = {
   'golang-migrate': 'a migration is named 0001_what_it_does.up.sql, as the other files are',
   dbmate: 'a migration is named 20240131120000_what_it_does.sql and has a line "-- migrate:up"',
@@ -186,7 +190,7 @@ function readSource({ file, content }: SourceFile): ReadFile {
   };
 }
 
-/** The one format of all files. Notes what is left alone. */
+/** Returns the format that all files share, and adds a note about ignored files. */
 function folderFormat(read: readonly ReadFile[], { problems, notes }: Findings): MigrationFormat {
   const examples = new Map<MigrationFormat, string>();
   for (const { file, name } of read) {
@@ -201,7 +205,7 @@ function folderFormat(read: readonly ReadFile[], { problems, notes }: Findings):
   return examples.keys().next().value ?? 'flyway';
 }
 
-/** Files come by rising version. */
+/** Finds duplicate versions. The files must be sorted by version. */
 function sameVersions(files: readonly MigrationFile[]): string[] {
   return files.flatMap((file, index) => {
     const before = files[index - 1];

@@ -1,23 +1,24 @@
-/** What a statement that sets sql_mode does to the quotes of the statements after it. Pure. */
+/** Works out how a statement that sets sql_mode changes the quoting rules for later statements. Pure. */
 
 import { usualEscapes, type Escapes } from './lexer.ts';
 
-/** How much of a statement is looked at: settings are short, data is long. */
+/** Only this much of a statement is examined. Settings are short, and long statements are data. */
 const mostCharacters = 2_000;
 const setStatement = /^(?:\/\*M?!\d*\s*)?SET\b(?!\s+STATEMENT\b)/i;
 const modeAssigned = /(?<!\bGLOBAL(?:\s+|\s*\.\s*))\bsql_mode`?\s*:?=\s*([^]*)/i;
-/** ORACLE and its like stand for several modes, ANSI_QUOTES among them. */
+/** ORACLE and similar modes are combinations that include ANSI_QUOTES. */
 const ansiQuotes = /\b(?:ANSI_QUOTES|ANSI|ORACLE|MSSQL|DB2|MAXDB|POSTGRESQL)\b/i;
 
 const ownMode = /@@\s*(?:(?:SESSION|LOCAL)\s*\.\s*)?sql_mode\b/gi;
 const string = /'([^']*)'/.source;
-/** Of a text that is put together from strings, so that the innermost comes first. */
+/** These match calls without nested parentheses, so the innermost call is evaluated first. */
 const replaced = new RegExp(`\\bREPLACE\\s*\\(([^()]*?),\\s*${string}\\s*,\\s*${string}\\s*\\)`, 'i');
 const joined = /\b(?:CONCAT|CONCAT_WS|TRIM|UPPER|LOWER)\s*\(([^()]*)\)/i;
 
 /**
- * How strings are read after `sql`, or nothing when it leaves that as it is; `before` is how it was. A mode that is not
- * written out, as in `SET sql_mode = @old`, is taken for a usual one.
+ * Returns the escapes after `sql`, or undefined if it does not change them. A mode that is not a literal, as in `SET
+ * sql_mode = @old`, is assumed to have the default escapes.
+ * @param before the escapes before the statement
  */
 export function escapesAfter(sql: string, before = usualEscapes): Escapes | undefined {
   const assigned = assignedMode(sql);
@@ -29,7 +30,10 @@ export function escapesAfter(sql: string, before = usualEscapes): Escapes | unde
     : { single, double: single && !ansiQuotes.test(mode) };
 }
 
-/** Whether a statement says what a backslash is on a server whose own sql_mode has `mode`; one that only adds to that does not. */
+/**
+ * Returns whether a statement defines the meaning of a backslash on a server whose sql_mode includes `mode`. Merely
+ * adding to the current mode does not.
+ */
 export function choosesEscapes(sql: string, mode: string): boolean {
   const assigned = assignedMode(sql);
   return assigned !== undefined && (assigned.search(ownMode) === -1 || assigned.toUpperCase().includes(mode));
@@ -39,13 +43,13 @@ function assignedMode(sql: string): string | undefined {
   return setStatement.test(sql) ? modeAssigned.exec(sql.slice(0, mostCharacters))?.[1] : undefined;
 }
 
-/** A mode in which strings are read like that. */
+/** Returns an sql_mode that has these escapes. */
 function modeOf({ single, double }: Escapes): string {
   if (!single) return 'NO_BACKSLASH_ESCAPES';
   return double ? '' : 'ANSI_QUOTES';
 }
 
-/** What is left of the text when its functions have taken out and joined what they name. */
+/** Evaluates the REPLACE and CONCAT calls in the text. */
 function workedOut(text: string): string {
   const next = text
     .replace(replaced, (_, from: string, taken: string, put: string) =>

@@ -1,7 +1,7 @@
-/** What every statement of a migration begins with on the server, so that it is found in the list of processes. */
+/** The comment that precedes every migration statement, so that it can be found in the process list. */
 export const statementTag = '/* holdfast migration */';
 
-/** The statement as it is sent: on the same line, so that the server's errors name the lines of the file. */
+/** Adds the tag on the same line, so that line numbers in the server's errors still match the file. */
 export function tagged(sql: string): string {
   return `${statementTag} ${sql}`;
 }

@@ -1,9 +1,8 @@
 /**
- * Splits a file of SQL into statements as the `mariadb` client does: at the delimiter, which DELIMITER
- * changes, but not inside strings, quoted names and comments. Where the client would cut a statement in two
- * this does not: the body of a routine, trigger or event between BEGIN and END stays whole even without
- * DELIMITER, and so does an executable comment. Nothing is decided here about what a statement means.
- * Comments before a statement are left out, so they may change; those inside belong to it.
+ * Splits an SQL file into statements like the `mariadb` client: at the delimiter, which DELIMITER changes, but not
+ * inside strings, quoted names or comments. Unlike the client, it keeps the BEGIN ... END body of a routine, trigger or
+ * event whole even without DELIMITER, and likewise an executable comment. It does not interpret statements. Comments
+ * before a statement are dropped, so they may be edited, and comments inside it are part of it.
  */
 
 import { CompoundBody, isInnerWord } from './compound-body.ts';
@@ -12,25 +11,25 @@ import { escapesAfter } from './sql-mode.ts';
 
 export interface SplitStatement {
   readonly sql: string;
-  /** Line of its first character, from 1. */
+  /** The 1-based line of its first character. */
   readonly line: number;
 }
 
 export interface SplitProblem {
   readonly line: number;
   readonly message: string;
-  /** The text ends inside of something: it is no SQL for anybody. */
+  /** The text ends inside a string or comment, so it is not valid SQL for any tool. */
   readonly isCutOff?: true;
 }
 
-/** A comment that speaks to Holdfast; see marks.ts. */
+/** A comment that is a Holdfast directive. See marks.ts. */
 export interface SplitMark {
-  /** The comment, whole. */
+  /** The whole comment. */
   readonly text: string;
   readonly line: number;
   /** How many statements begin before it. */
   readonly after: number;
-  /** Alone on its line, or beside something on that line, or inside a statement. */
+  /** Whether it is alone on its line, shares the line with something else, or is inside a statement. */
   readonly place: 'alone' | 'beside' | 'inside';
 }
 
@@ -40,7 +39,7 @@ export interface SplitResult {
   readonly marks: readonly SplitMark[];
 }
 
-/** Splits `text`, whose line ends are LF. Never throws: what can't be split is told in `problems`. */
+/** Splits text with LF line endings. It never throws, and reports errors in `problems`. */
 export function splitStatements(text: string): SplitResult {
   const splitter = new Splitter(text);
   splitter.run();
@@ -48,7 +47,7 @@ export function splitStatements(text: string): SplitResult {
 }
 
 const delimiterCommand = /delimiter(?:[ \t]+([^\n]*))?(?=\n|$)/iy;
-/** What the client takes from the rest of the line: quoted text, or all up to a space. */
+/** The client takes either quoted text or everything up to a space as the delimiter. */
 const delimiterArgument = /^(?:'([^'\\]+)'|"([^"\\]+)"|`([^`\\]+)`|([^\s'"`\\][^\s\\]*)(?!\S))/;
 const wordCharacter = /[\p{L}\p{N}_]/u;
 const markComment = /^(?:--|#|\/\*)\s*holdfast\s*:/i;
@@ -62,7 +61,7 @@ class Splitter {
   #position = 0;
   #delimiter = ';';
   #escapes = usualEscapes;
-  /** Where the statement begins that is being read; none between statements. */
+  /** The start of the current statement, or undefined between statements. */
   #start: number | undefined;
   #inHint = false;
   #body = new CompoundBody();
@@ -86,7 +85,7 @@ class Splitter {
     this.#finish(this.#text.length);
   }
 
-  /** Inside of a statement of which nothing is to be known but its end: most of a file with data. */
+  /** Returns whether only the statement's end still matters, which is true for most of a data file. */
   #isPlain(): boolean {
     return this.#start !== undefined && this.#delimiter === ';' && !this.#body.isFollowed;
   }
@@ -138,14 +137,14 @@ class Splitter {
   }
 
   #token(from: number): Token {
-    // As for the client, a line of dashes between statements is a comment, although no space follows.
+    // As in the client, `--` between statements starts a comment even without a following space.
     if (this.#start === undefined && this.#text.startsWith('--', from)) {
       dashedLine.lastIndex = from;
       dashedLine.test(this.#text);
       return { kind: 'comment', end: dashedLine.lastIndex };
     }
     const token = tokenAt(this.#text, from, this.#escapes);
-    // Outside an executable comment an asterisk before a slash is a multiplication before a comment.
+    // Outside an executable comment, an asterisk before a slash is a multiplication followed by a comment.
     const isSymbol = token.kind === 'comment-end' && !this.#inHint;
     return isSymbol ? { kind: 'symbol', end: from + 1 } : token;
   }
@@ -168,7 +167,7 @@ class Splitter {
     return this.#text.slice(this.#position, end === -1 ? undefined : end);
   }
 
-  /** Keeps count of the bodies that are open, when the delimiter also ends the statements inside them. */
+  /** Tracks open bodies while the delimiter is a semicolon, which also ends the statements inside them. */
   #follow(token: Token, from: number): void {
     if (token.kind === 'symbol' && this.#text[from] === '\\' && !this.#inHint) this.#clientCommand(from);
     if (this.#delimiter !== ';' || !this.#body.isFollowed) return;
@@ -215,7 +214,7 @@ class Splitter {
     this.problems.push({ line: this.#lineOf(position), message, isCutOff: true });
   }
 
-  /** Positions are asked for in rising order, all but the last few of a file. */
+  /** Counts lines incrementally, since positions almost always come in ascending order. */
   #lineOf(position: number): number {
     if (position < this.#lineCountedTo) {
       this.#line = 1;

@@ -1,26 +1,26 @@
-/** How large the live tables are, and from when on that matters. */
+/** Reads the sizes of the live tables, and defines when a table is large. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
-/** Of a live table, as the server estimates it. */
+/** The server's estimate of a live table's size. */
 export interface TableSize {
   readonly rows: number;
-  /** With its indexes. */
+  /** The size including indexes. */
   readonly bytes: number;
 }
 
-/** By name. */
+/** The sizes by table name. */
 export type TableSizes = ReadonlyMap<string, TableSize>;
 
 export const megabyte = 1_048_576;
 
-/** A table up to this size is written anew in about a second. */
+/** A table up to this size is rewritten in about a second. */
 export const smallBytes = 20 * megabyte;
 
-/** What writing a table anew gets through in a second on a disk of a cloud. An order of magnitude, no promise. */
+/** The rewrite throughput on a cloud disk. This is only an order of magnitude. */
 const bytesEachSecond = 20 * megabyte;
 
-/** How long it takes to write so much anew, roughly. */
+/** Estimates how many seconds it takes to rewrite this many bytes. */
 export function secondsToWrite(bytes: number): number {
   return Math.ceil(bytes / bytesEachSecond);
 }
@@ -29,7 +29,10 @@ export function hasLarge(sizes: TableSizes, fromBytes: number): boolean {
   return [...sizes.values()].some(({ bytes }) => bytes > fromBytes);
 }
 
-/** Of all tables, or of one; on a server that tells small and capital letters apart, of all that are read like it. */
+/**
+ * Returns the sizes of all tables, or of one. On a case-sensitive server, `table` also matches names that differ only
+ * in case.
+ */
 export async function readTableSizes(
   connection: Connection,
   database: string,

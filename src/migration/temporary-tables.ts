@@ -1,45 +1,48 @@
 /**
- * Which temporary tables the statements of a file leave in the connection, and how they are made again as they were where
- * that is certain: an empty table, or one with rows that are written out. Pure. What was selected from other tables may be
- * something else now. One that can't be made again must not be missed in silence: a table of its name may exist.
+ * Tracks a file's temporary tables, and how to recreate them when that is certain to give the same result: an empty
+ * table, or one with literal rows. Rows selected from other tables may have changed. A table that cannot be recreated
+ * must not go missing silently, because a permanent table of the same name may exist. Pure.
  */
 
 import { leadingTokens, leadingWords, readsSession } from './allowed-statement.ts';
 import type { Statement } from './migration-set.ts';
 
 export interface TemporaryTable {
-  /** As the statement has it, with its quotes. */
+  /** The name as written, including quotes. */
   readonly name: string;
-  /** Index of the statement that made it, or after which it can't be made again or was renamed. */
+  /** The index of the statement that created it, renamed it, or made it impossible to recreate. */
   readonly since: number;
-  /** What makes it again; none when that is not certain. It grows in its place: rows may come in thousands of statements. */
+  /**
+   * The statements that recreate it, if that is possible. The array is appended to in place, since there may be
+   * thousands.
+   */
   readonly remade?: Statement[];
-  /** What it is called now is not known. */
+  /** Its current name is unknown. */
   readonly isRenamed?: true;
 }
 
-/** By their bare names in lower case. */
+/** The tables by unquoted lower-case name. */
 export type TemporaryTables = Map<string, TemporaryTable>;
 
 const makesTemporary = /^CREATE (?:OR REPLACE )?TEMPORARY (?:TABLE|SEQUENCE)\b/;
 const mostWords = 8;
 const identifier = /(?:`(?:[^`]|``)+`|"[^"]+"|[\w$\u0080-\uFFFF]+)/.source;
 const tableName = new RegExp(`${identifier}(?:\\s*\\.\\s*${identifier})?`, 'y');
-/** Words with which a table gets rows at once, or values that are others the next time. */
+/** Keywords that fill a new table with rows, or with values that differ on the next run. */
 const fillsItself =
   /\b(?:SELECT|LIKE|WITH|VALUES?|TIMESTAMP|CURRENT_\w+|NEXT|NEXTVAL)\b|\bDEFAULT \(* ?[A-Z]\w* \(/;
 const writtenOut = /^(?:[(),.?+-]|\d+|NULL|TRUE|FALSE)$/;
-/** What may run a routine that fills tables. */
+/** Statements that may run a routine which fills tables. */
 const runsOthers = /^\s*(?:BEGIN|CALL|EXECUTE|DO|SELECT(?![^]*\bFROM\b)[^]*\()/i;
 
-/** The temporary tables that there are after `statements`. */
+/** Returns the temporary tables that exist after `statements`. */
 export function temporaryTables(statements: readonly Statement[]): TemporaryTables {
   const tables: TemporaryTables = new Map();
   for (const statement of statements) followTables(tables, statement);
   return tables;
 }
 
-/** Brings `tables` up to date after a statement. */
+/** Updates `tables` after a statement. */
 export function followTables(tables: TemporaryTables, statement: Statement): void {
   const { sql, index: since } = statement;
   const made = madeTable(sql);
@@ -68,12 +71,12 @@ function follow(
   }
 }
 
-/** Whether a statement makes, fills, reads or drops the table, as far as its text tells. */
+/** Returns whether a statement may create, fill, read or drop the table, judging by its text. */
 export function needsTable(sql: string, key: string, table: TemporaryTable): boolean {
   return table.isRenamed === true || /^(?:CALL|EXECUTE)$/.test(firstWord(sql)) || mentions(sql, key);
 }
 
-/** The name of the temporary table that a statement makes, as it is written. */
+/** Returns the name of the temporary table that a statement creates, as written. */
 export function madeTable(sql: string): string | undefined {
   const words = leadingWords(sql, mostWords);
   if (!makesTemporary.test(words.join(' '))) return undefined;
@@ -81,12 +84,12 @@ export function madeTable(sql: string): string | undefined {
   return nameAt(sql, words[at] === 'IF' ? at + 3 : at);
 }
 
-/** Whether it is DROP TABLE, with which a temporary table goes before one that stays. */
+/** Returns whether it is a DROP TABLE, which drops a temporary table in preference to a permanent one. */
 export function dropsTables(sql: string): boolean {
   return /^DROP (?:TEMPORARY )?TABLES?\b/.test(leadingWords(sql, 3).join(' '));
 }
 
-/** The name without its database and quotes, in lower case. */
+/** Returns the name in lower case, without its database or quotes. */
 export function bareName(name: string): string {
   const [last = name] = new RegExp(`${identifier}$`).exec(name) ?? [];
   return last.replace(/^[`"]|[`"]$/g, '').toLowerCase();
@@ -102,7 +105,7 @@ function isMadeAlike({ sql, repeatable }: Statement): boolean {
   return !fillsItself.test(leadingWords(sql, Number.POSITIVE_INFINITY).join(' '));
 }
 
-/** Whether a statement that names the table may do more than read it. */
+/** Returns whether a statement that names the table may do more than read it. */
 function mayChange(sql: string, key: string): boolean {
   const words = leadingWords(sql, mostWords);
   if (words[0] === 'SELECT' || words[0] === 'SET' || words[0] === 'PREPARE') return false;
@@ -117,7 +120,7 @@ function filledTable(sql: string): string | undefined {
   return nameAt(sql, at);
 }
 
-/** Whether it is INSERT INTO name (columns) VALUES (...), with nothing that has to be worked out. */
+/** Returns whether it is INSERT INTO name (columns) VALUES (...) with only literals. */
 function insertsWrittenOut(sql: string): boolean {
   const words = leadingWords(sql, Number.POSITIVE_INFINITY);
   const values = words.findIndex((word) => word === 'VALUES' || word === 'VALUE');
@@ -136,7 +139,7 @@ function firstWord(sql: string): string {
   return leadingWords(sql, 1)[0] ?? '';
 }
 
-/** One inside a string counts too: better one too many. */
+/** A match inside a string counts too, since a false positive is harmless. */
 function mentions(sql: string, key: string): boolean {
   const name = key.replaceAll(/[^\w\u0080-\uFFFF]/g, String.raw`\$&`);
   return new RegExp(String.raw`(?<![\w$\u0080-\uFFFF])${name}(?![\w$\u0080-\uFFFF])`, 'i').test(sql);

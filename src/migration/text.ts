@@ -1,8 +1,10 @@
-/** The bytes of a file as text, or where they are none. Pure. */
+/** Decodes a file's bytes as text, and locates invalid bytes. Pure. */
 
-/** The text without byte order mark and with LF as line end; none when it is not UTF-8 or has a NUL character. */
+/**
+ * Returns the text without a byte order mark and with LF line endings, or undefined if it is not UTF-8 or contains NUL.
+ */
 export function decodeText(content: Uint8Array): string | undefined {
-  // UTF-16 without a byte order mark is UTF-8 full of NUL characters.
+  // UTF-16 without a byte order mark would decode as UTF-8 full of NUL characters.
   if (content.includes(0)) return undefined;
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(content).replaceAll('\r\n', '\n');
@@ -12,12 +14,14 @@ export function decodeText(content: Uint8Array): string | undefined {
   }
 }
 
-/** What a text that is not UTF-8 may say: every byte is a character of Windows-1252, as in files that never were UTF-8. */
+/** Decodes text that is not UTF-8 as Windows-1252, the likely encoding of an old file. */
 export function guessText(content: Uint8Array): string {
   return new TextDecoder('windows-1252').decode(content).replaceAll('\r\n', '\n');
 }
 
-/** A byte 10 is a line end in UTF-8 wherever it stands, so lines can be tried one by one. */
+/**
+ * Returns the first line that is not UTF-8. Byte 10 is always a newline in UTF-8, so lines can be checked one by one.
+ */
 export function firstBadLine(content: Uint8Array): number {
   let from = 0;
   for (let line = 1; ; line += 1) {

@@ -1,18 +1,18 @@
 /**
- * What an account may not see of a schema. The server leaves it out, or leaves it empty, without a word, and then it
- * looks like a difference. Pure but for the reading of rights.
+ * Identifies the parts of a schema that an account may not see. The server silently omits or blanks them, which would
+ * look like drift. Pure, except for reading the grants.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { ObjectDifference } from './schema-difference.ts';
 
-/** The texts of SHOW GRANTS. */
+/** Returns the rows of SHOW GRANTS. */
 export async function readGrants(connection: Connection): Promise<string[]> {
   const [rows] = await connection.query<RowDataPacket[]>('SHOW GRANTS');
   return rows.map((row) => String(Object.values(row)[0]));
 }
 
-/** The rights on all of a database. */
+/** Returns the privileges that apply to the whole database. */
 function rightsOn(database: string, grants: readonly string[]): Set<string> {
   const rights = grants.flatMap((grant) => {
     const [, list = '', on = ''] = /^GRANT (.+?) ON (`(?:[^`]|``)+`\.\*|\*\.\*) TO /.exec(grant) ?? [];
@@ -21,7 +21,7 @@ function rightsOn(database: string, grants: readonly string[]): Set<string> {
   return new Set(rights);
 }
 
-/** A grant names databases by a pattern of LIKE. */
+/** A grant names databases with a LIKE pattern. */
 function isNamed(database: string, pattern: string): boolean {
   const parts = pattern.replaceAll('``', '`').match(/\\?[^]/g) ?? [];
   const expression = parts.map((part) => {
@@ -32,13 +32,13 @@ function isNamed(database: string, pattern: string): boolean {
 }
 
 export interface Compared {
-  /** What really differs. */
+  /** The real differences. */
   readonly drift: readonly ObjectDifference[];
-  /** What can't be compared, with the right that is missing, in sentences. */
+  /** Messages about what cannot be compared, each with the missing privilege. */
   readonly unseen: readonly string[];
 }
 
-/** Divides what differs into what is different and what the account may not see; `found` is what it sees. */
+/** Separates real differences from objects that the account may not see. Each `found` is what the account sees. */
 export function divideUnseen(
   differences: readonly ObjectDifference[],
   database: string,
@@ -51,14 +51,14 @@ export function divideUnseen(
   for (const difference of differences) {
     const right = missingRight(difference, lacks);
     if (right === undefined) drift.push(difference);
-    // What belongs to a routine is told with it.
+    // A routine's parameters are reported with the routine.
     else if (!difference.object.startsWith('parameter '))
       unseen.push(unseenText(difference.object, right, database));
   }
   return { drift, unseen };
 }
 
-/** For the bodies of routines that another account has made. */
+/** Reading this table is required to see the bodies of other accounts' routines. */
 const routineTable = 'mysql.proc';
 
 function missingRight(
@@ -90,7 +90,7 @@ function unseenText(object: string, right: string, database: string): string {
   return `${object}: this account may not see how it is defined, which needs ${grantOf(right, database)}`;
 }
 
-/** As it is written in a GRANT. */
+/** Formats a privilege as it appears in a GRANT. */
 function grantOf(right: string, database: string): string {
   return right === routineTable ? `SELECT ON ${routineTable}` : `${right} ON ${database}.*`;
 }
@@ -103,7 +103,7 @@ const rightsByKind: Readonly<Record<string, string>> = {
   PROCEDURE: routineTable,
 };
 
-/** What SHOW CREATE needs for an object of this kind, as it is written in a GRANT. */
+/** Returns the privilege that SHOW CREATE needs for this kind of object, as it appears in a GRANT. */
 export function rightToShow(kind: string, database: string): string {
   return grantOf(rightsByKind[kind] ?? 'SELECT', database);
 }

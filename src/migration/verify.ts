@@ -1,4 +1,4 @@
-/** Whether a database has the schema that the history of its migrations leads to. Only reads. */
+/** Checks that a database has the schema that its migration history produces. It only reads. */
 
 import { OperationError, UserError } from '../base/errors.ts';
 import { brokenViews } from './broken-views.ts';
@@ -21,7 +21,7 @@ import type { Step } from './shadow/rehearsal.ts';
 import { divideUnseen, readGrants } from './unseen.ts';
 
 export interface VerifyOptions {
-  /** URL of the database with an account that may see its whole schema; see connection-url.ts. */
+  /** The database's URL, with an account that may see the whole schema. See connection-url.ts. */
   readonly url: string;
   readonly set: MigrationSet;
   readonly shadow: ShadowSettings;
@@ -29,20 +29,21 @@ export interface VerifyOptions {
 }
 
 export interface Verification {
-  /** Every object that is not what the files lead to; empty when all is. */
+  /** Every object that differs from what the files produce. */
   readonly drift: readonly ObjectDifference[];
-  /** What the account may not see, so that it could not be compared, in sentences. */
+  /** Messages about objects that the account may not see, and that were not compared. */
   readonly unseen: readonly string[];
-  /** Views that can't be read, with what the server says of them. */
+  /** The unreadable views, each with the server's error. */
   readonly broken: readonly string[];
   /** How many statements the history has. */
   readonly statements: number;
 }
 
 /**
- * Compares the live schema with what the applied migrations make on a shadow. Throws `MigrationRefused` when
- * what has been applied is not what the files say, `UserError` when they are not the whole history,
- * `OperationError` when it can't be found out.
+ * Compares the live schema with what the applied migrations produce on a shadow.
+ * @throws MigrationRefused if the files do not match what was applied
+ * @throws UserError if the files are not the whole history
+ * @throws OperationError if the expected schema cannot be determined
  */
 export async function verifySchema(options: VerifyOptions): Promise<Verification> {
   return withTarget(options, async ({ connection, database }) => {
@@ -83,7 +84,10 @@ export async function verifySchema(options: VerifyOptions): Promise<Verification
   });
 }
 
-/** The applied statements, in order. Throws when the files are not what has been applied; `changed` shows where. */
+/**
+ * Returns the applied statements in order. Throws if the files do not match what was applied, and includes the
+ * `changed` diffs.
+ */
 export function historyOf(
   set: MigrationSet,
   rows: readonly JournalRow[],

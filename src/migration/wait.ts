@@ -1,6 +1,7 @@
 /**
- * Waits in the database itself until every file of a set that its instances need is applied as it is: for what must
- * not start on an older schema. A contract is not waited for: it waits for the instances. It only reads, with whatever account may read the application's tables.
+ * Polls the journal until every file that a set's instances need is applied, for processes that must not start on an
+ * older schema. It does not wait for contract migrations, which themselves wait for the instances. A read-only account
+ * is enough.
  */
 
 import { OperationError, UserError } from '../base/errors.ts';
@@ -10,30 +11,30 @@ import type { MigrationSet } from './migration-set.ts';
 import { migrationStatus, type MigrationStatus } from './migration-status.ts';
 
 export interface MigrationWait {
-  /** URL of the database with any account that may read; see connection-url.ts. */
+  /** The database's URL, with any account that may read. See connection-url.ts. */
   readonly url: string;
   readonly set: MigrationSet;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
-  /** Hears of a failed migration once, and again when it fails otherwise. */
+  /** A failed migration is reported once, and again only if its error changes. */
   readonly waiting: ReportWait;
-  /** Waits on when a migration has failed: somebody corrects it, and whoever waits need not begin anew. */
+  /** Keeps waiting after a migration has failed, so that the waiter need not restart once it is fixed. */
   readonly throughFailures?: boolean;
 }
 
-/** What one look at the journal says. */
+/** The result of one poll of the journal. */
 export type WaitVerdict =
   | { readonly kind: 'done' }
   | { readonly kind: 'wait'; readonly missing: string }
-  /** A statement failed, and nobody is at work on it. */
+  /** A statement failed, and no migrator is running. */
   | { readonly kind: 'failed'; readonly problem: string }
-  /** What has been applied is not what the files say: waiting doesn't change that. */
+  /** The files do not match what was applied, which waiting will not change. */
   | { readonly kind: 'refused'; readonly problem: string };
 
-/** How long one look may take, in ms. */
+/** The timeout of one poll, in ms. */
 const lookMs = 20_000;
 
-/** Decides what a status means for somebody who waits. Pure. A database that is ahead of the set is fine. */
+/** Decides what a status means for a waiter. A database that is ahead of the set is fine. Pure. */
 export function waitVerdict(status: MigrationStatus): WaitVerdict {
   const { state, applied, pending, problem = '' } = status;
   const next = status.files.find(({ file, state }) => file !== undefined && state !== 'applied')?.file ?? '';
@@ -56,8 +57,8 @@ export function waitVerdict(status: MigrationStatus): WaitVerdict {
 }
 
 /**
- * Throws `OperationError` for a migration that failed, unless it waits through failures, and when `timeoutMs`
- * is over; `MigrationRefused` when the database will never be what the set says.
+ * @throws OperationError after `timeoutMs`, and for a failed migration unless `throughFailures` is set
+ * @throws MigrationRefused if the database can never match the set
  */
 export async function waitForMigrations(input: MigrationWait): Promise<void> {
   const { url, set, throughFailures = false, waiting, ...wait } = input;
@@ -73,7 +74,8 @@ export async function waitForMigrations(input: MigrationWait): Promise<void> {
       case 'refused':
         throw new MigrationRefused([verdict.problem]);
       case 'failed':
-        // Journal and lock are read one after the other: a migrator may have come or gone in between.
+        // The journal and the lock are read separately, and a migrator may have started or stopped in between. So a
+        // failure must be seen twice.
         if (seenFailing === verdict.problem && !throughFailures)
           throw new OperationError(failureWords(verdict.problem));
         seenFailing = verdict.problem;
@@ -89,7 +91,7 @@ function failureWords(problem: string): string {
   return `${FAILURE}${problem}`;
 }
 
-/** A failure may last for hours and is long. */
+/** Reports each failure only once, because its message is long and it may last for hours. */
 function tellingFailuresOnce(waiting: ReportWait): ReportWait {
   let told: string | undefined;
   return (missing, waitedMs) => {
@@ -99,7 +101,7 @@ function tellingFailuresOnce(waiting: ReportWait): ReportWait {
   };
 }
 
-/** A database that can't be asked yet is waited for like one that has not been migrated. */
+/** An unreachable database is waited for like one that has not been migrated. */
 async function askOnce(question: {
   url: string;
   set: MigrationSet;

@@ -1,17 +1,17 @@
-/** One connection for one piece of work of a migrator. */
+/** Opens one connection for one migration task. */
 
 import { OperationError, UserError } from '../base/errors.ts';
 import { connect, disconnect, stopStatement, type Target } from './connect.ts';
 import { explained } from './statement-error.ts';
 
 export interface TargetOptions {
-  /** Of the database; see connection-url.ts. */
+  /** The database's URL. See connection-url.ts. */
   readonly url: string;
-  /** Ends the statement that is running. */
+  /** Kills the running statement. */
   readonly signal: AbortSignal;
 }
 
-/** Connects for `work`; the signal ends the statement that runs. */
+/** Connects, runs `work` and disconnects. Aborting the signal kills the running statement. */
 export async function withTarget<Result>(
   { url, signal }: TargetOptions,
   work: (target: Target) => Promise<Result>,

@@ -1,27 +1,27 @@
 /**
- * How many rows a chunk has, and how long the migrator rests after it. Pure. A chunk holds locks: it is kept so
- * short that nobody notices, and as long as it took nothing is done: longer, the more the server has to do.
+ * Chooses the size of a backfill's chunks and the pause after each. A chunk holds locks, so it is kept short enough to
+ * go unnoticed. The pause is as long as the chunk took, and longer on a busy server. Pure.
  */
 
 export interface Pace {
-  /** Rows of the next chunk at most. */
+  /** The maximum number of rows in the next chunk. */
   readonly rows: number;
-  /** The last chunk that had another number of rows. */
+  /** The most recent chunk of a different size. */
   readonly other?: { readonly rows: number; readonly ms: number };
 }
 
-/** Beyond this a chunk is too long, in ms; below half of it the next one may have more rows. */
+/** A chunk that takes more ms than this is too long. Below half of it, the next chunk may grow. */
 const longChunkMs = 40;
 const firstRows = 100;
 const fewestRows = 1;
 const longestPauseMs = 2_000;
 
-/** `most` are the rows that the file allows. */
+/** @param most the maximum chunk size that the file allows */
 export function firstPace(most: number): Pace {
   return { rows: Math.min(most, firstRows) };
 }
 
-/** After a chunk that took `ms`. */
+/** Returns the pace after a chunk that took `ms`. */
 export function nextPace(pace: Pace, ms: number, most: number): Pace {
   const { rows } = pace;
   const isLong = ms > longChunkMs;
@@ -31,8 +31,8 @@ export function nextPace(pace: Pace, ms: number, most: number): Pace {
 }
 
 /**
- * Each transaction takes its time, also with a single row: on a slow disk, or on a busy machine. Then fewer rows would make
- * the whole longer, and no chunk shorter.
+ * Returns whether the row count is what makes the chunk slow. On a slow disk or a busy machine even a one-row
+ * transaction is slow, and smaller chunks would only lengthen the backfill.
  */
 function areRowsToBlame({ rows, other }: Pace, ms: number): boolean {
   if (other === undefined) return rows > fewestRows;
@@ -40,7 +40,7 @@ function areRowsToBlame({ rows, other }: Pace, ms: number): boolean {
   return msOfOneRow * rows > longChunkMs / 2;
 }
 
-/** After a chunk that met somebody's locks. */
+/** Returns the pace after a chunk that was blocked by another session's locks. */
 export function slower({ rows }: Pace): Pace {
   return { rows: fewer(rows) };
 }
@@ -50,8 +50,8 @@ function fewer(rows: number): number {
 }
 
 /**
- * How long to rest after a chunk that took `ms`, in ms. `others`, how many statements of others run at once, is what a
- * server has to do: how many come in a second times how long one takes, so it rises with either.
+ * Returns the pause in ms after a chunk that took `ms`. `others` is the number of other running statements. It is a
+ * good measure of load, because it rises with both the statement rate and the latency.
  */
 export function pauseAfter(ms: number, others = 0): number {
   return Math.min(longestPauseMs, Math.round(ms * (1 + others)));

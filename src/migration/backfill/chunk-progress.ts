@@ -1,45 +1,45 @@
 /**
- * How far one statement of a backfill is: what the journal keeps of it, as JSON, committed together with each
- * chunk. Pure. The last key is only worth something for the same statement over the same keys.
+ * The progress of one backfill statement, which is stored in the journal as JSON and committed with each chunk. The
+ * last key is valid only for the same statement over the same key column. Pure.
  */
 
 import type { Backfill, Statement } from '../migration-set.ts';
 
 export interface ChunkProgress {
-  /** Of the statement that has been run. */
+  /** The hash of the statement that was run. */
   readonly hash: string;
   readonly table: string;
   readonly key: string;
-  /** The last key of the last chunk, as text; see key-column.ts. */
+  /** The last key of the last chunk, as text. See key-column.ts. */
   readonly last: string;
-  /** How many rows the chunks have had. */
+  /** The number of rows in all chunks so far. */
   readonly rows: number;
-  /** How many the table had at the beginning, as the server estimated. */
+  /** The server's estimate of the table's row count at the start. */
   readonly total: number;
-  /** How long it has been at work, with pauses, in ms. */
+  /** The elapsed time including pauses, in ms. */
   readonly ms: number;
 }
 
-/** What is to be shown of a backfill. */
+/** A backfill's progress, as shown to the user. */
 export interface BackfillStatus {
   readonly rows: number;
-  /** An estimate; never below `rows`. */
+  /** An estimate that is never below `rows`. */
   readonly total: number;
-  /** At the pace so far, in ms; none while that is not known. */
+  /** The remaining time at the current pace, in ms. It is absent until the pace is known. */
   readonly remainingMs?: number;
 }
 
-/** Reads what the journal has; none when it is no progress. */
+/** Parses the journal's JSON. Returns undefined if it is invalid. */
 export function parseProgress(json: string): ChunkProgress | undefined {
   try {
     return JSON.parse(json) as ChunkProgress;
   } catch {
-    // Cut off or written by hand: it tells nothing.
+    // The value was truncated or edited by hand, so it is ignored.
     return undefined;
   }
 }
 
-/** Whether the chunks so far were chunks of this very statement. */
+/** Returns whether the stored progress belongs to this exact statement. */
 export function isProgressOf(
   { hash, table, key }: ChunkProgress,
   statement: Statement,
@@ -54,7 +54,7 @@ export function backfillStatus({ rows, total, ms }: ChunkProgress): BackfillStat
   return { rows, total: all, ...pace };
 }
 
-/** Such as `1200 of about 5000 rows, about 3 min left`. */
+/** Returns text such as `1200 of about 5000 rows, about 3 min left`. */
 export function describeBackfill({ rows, total, remainingMs }: BackfillStatus): string {
   const left = remainingMs === undefined ? '' : `, about ${describeTime(remainingMs)} left`;
   return `${rows} of about ${total} rows${left}`;

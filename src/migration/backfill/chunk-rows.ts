@@ -1,21 +1,21 @@
-/** What the transaction of a chunk asks the table that is walked. */
+/** The queries that a chunk's transaction runs on the backfilled table. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { KeyColumn } from './key-column.ts';
 
 interface ChunkWish {
-  /** The last key of the chunk before; none for the first chunk. */
+  /** The last key of the previous chunk, or undefined for the first chunk. */
   readonly last: string | undefined;
-  /** How many rows it has at most. It has fewer only where the table ends. */
+  /** The chunk size. Only the last chunk of the table has fewer rows. */
   readonly rows: number;
-  /** As the statement locks the rows itself. */
+  /** The same lock mode that the statement itself will take. */
   readonly lock: 'FOR UPDATE' | 'LOCK IN SHARE MODE';
 }
 
 /**
- * Puts the first and the last key of the next chunk into the variables that the statement reads. Its rows are locked
- * with the gaps between them, from the chunk before on and up to the end of the table where it ends there: a row that
- * somebody is adding is waited for, as the walk does not come back, and nobody adds another one.
+ * Stores the next chunk's first and last key in the variables that the statement reads. It locks the chunk's rows and
+ * gaps, from the previous chunk on, and up to the end of the table for the last chunk. The backfill never returns to a
+ * range, so this waits for inserts in progress and blocks new ones.
  */
 export async function nextChunk(
   connection: Connection,
@@ -29,7 +29,7 @@ export async function nextChunk(
      FROM (SELECT ${column} AS k FROM ${table} ${behind} ORDER BY ${column} LIMIT ${rows} ${lock}) AS chunk`,
   );
   const [[found]] = await connection.query<RowDataPacket[]>(
-    // Compared as the column compares, which variables do not.
+    // The comparison goes through the column, because comparing variables would ignore its type and collation.
     `SELECT @holdfast_rows AS number, ${text('@chunk_last')} AS last, NOT EXISTS (
        SELECT 1 FROM ${table} WHERE ${column} > @chunk_last AND ${column} <= @holdfast_mark) AS passed`,
   );
@@ -38,12 +38,12 @@ export async function nextChunk(
   return { rows: count, last: String(found?.['last']), isAtMark: Number(found?.['passed']) === 1 };
 }
 
-/** Marks the last row that the table has now, outside a transaction. */
+/** Remembers the table's current last key. Call it outside a transaction. */
 export async function markLastRow(connection: Connection, { table, column }: KeyColumn): Promise<void> {
   await connection.query(`SELECT MAX(${column}) INTO @holdfast_mark FROM ${table}`);
 }
 
-/** All keys of the chunk in one number, whose rows are locked by that; nobody else adds one. */
+/** Returns a checksum of the chunk's keys. This locks the rows, so no other session can add one. */
 export async function keysOf(connection: Connection, { table, column }: KeyColumn): Promise<string> {
   const [[sum]] = await connection.query<RowDataPacket[]>(
     `SELECT COUNT(*) AS number, BIT_XOR(CRC32(${column})) AS mixed FROM ${table}
@@ -52,7 +52,7 @@ export async function keysOf(connection: Connection, { table, column }: KeyColum
   return `${String(sum?.['number'])} ${String(sum?.['mixed'])}`;
 }
 
-/** The last key of the table as this transaction sees it: what others add from now on, it does not see. */
+/** Remembers the last key in this transaction's snapshot, which excludes rows that other sessions add later. */
 export async function rememberEnd(connection: Connection, { table, column }: KeyColumn): Promise<void> {
   await connection.query(`SELECT MAX(${column}) INTO @holdfast_end FROM ${table}`);
 }

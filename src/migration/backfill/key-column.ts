@@ -1,6 +1,6 @@
 /**
- * The column that a backfill walks along: whether it can be walked, and how a key is kept as text and becomes a
- * value again that is compared exactly as the column is.
+ * Checks that a column can be a backfill's key, and converts keys to text and back so that they compare exactly as the
+ * column does.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -8,14 +8,14 @@ import type { Backfill } from '../migration-set.ts';
 import { quoted } from '../own-tables.ts';
 
 export interface KeyColumn {
-  /** Table and column as SQL has them. */
+  /** The quoted table and column names. */
   readonly table: string;
   readonly column: string;
-  /** SQL of a key as text. */
+  /** Returns the SQL that converts a key to text. */
   readonly text: (value: string) => string;
-  /** SQL of the key whose text is a parameter. */
+  /** The SQL that converts a text parameter back to a key. */
   readonly value: string;
-  /** How many rows the table has, as the server estimates. */
+  /** The server's estimate of the table's row count. */
   readonly rows: number;
 }
 
@@ -29,7 +29,10 @@ interface ColumnFacts {
   readonly generated: string | null;
 }
 
-/** Finds it. @returns why it can't be walked instead */
+/**
+ * Looks up the key column.
+ * @returns the reason as a string if the column is unsuitable
+ */
 export async function readKeyColumn(
   connection: Connection,
   database: string,
@@ -69,7 +72,7 @@ export async function readKeyColumn(
   };
 }
 
-/** What is against a column that a statement may change behind the migrator's back. */
+/** Rejects a column whose values can be missing, or can change without the migrator noticing. */
 function obstacleOf(name: string, { nullable, extra, generated }: ColumnFacts): string | undefined {
   if (nullable === 'YES') return `${name} may be NULL: a row without a key would be left out`;
   if (generated !== null) return `${name} is generated: its value changes with other columns`;
@@ -92,7 +95,7 @@ async function isUnique(
 
 const integers = new Set(['tinyint', 'smallint', 'mediumint', 'int', 'bigint']);
 
-/** Texts and values of keys by type. None of a type whose order or equality is not that of its text. */
+/** Returns the conversions for a column type, or undefined for a type whose order or equality does not survive them. */
 function formOf(column: ColumnFacts): Pick<KeyColumn, 'text' | 'value'> | undefined {
   const { type, columnType, charset, collation } = column;
   const asText = (value: string): string => `CONVERT(${value} USING utf8mb4)`;

@@ -1,8 +1,7 @@
 /**
- * Replicas that a backfill must not leave behind. Nothing on a primary tells how far an asynchronous replica has
- * come, so the replicas are asked, and no clocks are compared: every second what the primary has written by then is
- * noted, and nothing more is changed until each replica has applied that too
- * (https://mariadb.com/kb/en/master_gtid_wait/).
+ * Throttles a backfill so that replicas keep up. A primary does not know an asynchronous replica's position, so the
+ * replicas are queried, and no clocks are compared. Once a second the primary's position is read, and the backfill
+ * pauses until every replica has applied it (https://mariadb.com/kb/en/master_gtid_wait/).
  */
 
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
@@ -10,15 +9,15 @@ import { hostAndPort } from '../../base/host-and-port.ts';
 import { connectionOptions, parseConnectionUrl } from '../../database/connection-url.ts';
 import { reasonOf } from '../connect.ts';
 
-/** How often they are asked at most, in ms: by so much of the backfill they are behind at most. */
+/** The minimum interval between checks, in ms. Replicas lag by at most this much of the backfill. */
 const askEveryMs = 1_000;
-/** How long a replica may take to answer that it is behind, in s. */
+/** How long one check waits for a replica, in seconds. */
 const waitSeconds = 1;
 const connectTimeoutMs = 3_000;
 
 interface Replica {
   readonly url: string;
-  /** As people know it. */
+  /** The host and port, for messages. */
   readonly name: string;
   connection?: Connection | undefined;
 }
@@ -27,16 +26,16 @@ export class Replicas implements Disposable {
   readonly #primary: Connection;
   readonly #replicas: readonly Replica[];
   #askedAt = -Infinity;
-  /** What they have not all applied yet. */
+  /** The position that not all replicas have applied yet. */
   #awaited: string | undefined;
 
-  /** @param urls of the replicas, for any account of theirs */
+  /** @param urls the replicas' URLs, with any of their accounts */
   constructor(primary: Connection, urls: readonly string[]) {
     this.#primary = primary;
     this.#replicas = urls.map((url) => ({ url, name: nameOf(url) }));
   }
 
-  /** Why to wait; none when there is no reason. A replica that can't be asked is one. */
+  /** Returns the reason to wait, or undefined if there is none. An unreachable replica is a reason. */
   async obstacle(): Promise<string | undefined> {
     if (this.#replicas.length === 0) return undefined;
     if (this.#awaited === undefined && performance.now() - this.#askedAt < askEveryMs) return undefined;
@@ -60,7 +59,7 @@ function nameOf(url: string): string {
   return hostAndPort(host, port);
 }
 
-/** What the primary has written into its binary log; empty when it has none. */
+/** Returns the primary's binary log position, which is empty if it has no binary log. */
 async function positionOf(primary: Connection): Promise<string> {
   const [[found]] = await primary.query<RowDataPacket[]>('SELECT @@GLOBAL.gtid_binlog_pos AS position');
   return String(found?.['position'] ?? '');
@@ -82,7 +81,7 @@ async function obstacleAt(replica: Replica, position: string): Promise<string | 
 
 async function connectTo(url: string): Promise<Connection> {
   const connection = await createConnection({ ...connectionOptions(url), connectTimeout: connectTimeoutMs });
-  // A lost connection also fails the next question, and there it is handled.
+  // A lost connection also fails the next query, which handles it.
   connection.on('error', () => undefined);
   return connection;
 }

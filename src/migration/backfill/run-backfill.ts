@@ -1,12 +1,12 @@
 /**
- * Runs one statement of a backfill for every chunk of a table's rows, by rising key. Each chunk is committed
- * together with its last key in the journal, so whatever is killed, each row is changed once. Between two chunks
- * the migrator rests: as long as the chunk took, and while the server has too much to do or a replica is behind.
+ * Runs one backfill statement for each chunk of a table, in ascending key order. Each chunk is committed together with
+ * its last key in the journal, so each row is changed exactly once, whatever is killed. Between chunks the migrator
+ * pauses for as long as the chunk took, and while the server is overloaded or a replica lags.
  *
- * A chunk is all rows between its first and last key, both taken from the table just before it; the next one
- * begins behind it. So a row belongs to one chunk as long as its key stays, and that is made sure of. The walk ends
- * with the chunk that comes to the end of the table, be there more rows soon after; or, where the application adds rows
- * faster than the walk comes to them, once it has come several times to what was the last row.
+ * A chunk is all rows between its first and last key, both read from the table just before it runs, and the next chunk
+ * starts after it. A row therefore belongs to one chunk as long as its key does not change, which is verified. The
+ * backfill ends with the chunk that reaches the end of the table, even if more rows arrive soon after. If the
+ * application inserts faster than the backfill advances, it ends after reaching the previously last row several times.
  */
 
 import { sleepOrThrow } from '../../base/sleep.ts';
@@ -25,15 +25,20 @@ import { readKeyColumn, type KeyColumn } from './key-column.ts';
 import { Replicas } from './replicas.ts';
 import { ServerLoad } from './server-load.ts';
 
-/** How long a chunk waits for a lock of the application, in s: what it has locked itself waits as well. */
+/**
+ * How long a chunk waits for the application's locks, in seconds. It is short because the chunk holds its own locks
+ * meanwhile.
+ */
 const lockWaitSeconds = 1;
-/** How long to wait before it is asked again whether there is a reason to wait, in ms. */
+/** The interval between load checks while the backfill is throttled, in ms. */
 const loadPauseMs = 500;
 
-/** After each, far fewer rows are left than before it, unless more come than the walk gets done. */
+/**
+ * The maximum number of passes. Each leaves far fewer rows than the one before, unless inserts outpace the backfill.
+ */
 const mostMarks = 5;
 
-/** What the server does not refuse, and must not be. */
+/** A backfill that the server would accept, but that is unsafe. */
 class BackfillRefused extends Error {}
 
 export interface BackfillTask extends Task {
@@ -49,13 +54,13 @@ interface Walk {
 interface Position {
   readonly progress: Omit<ChunkProgress, 'last'> & { readonly last?: string };
   readonly pace: Pace;
-  /** How often the walk has come to what was the last row of the table when it was looked for. */
+  /** How many times the backfill has reached the key that was remembered as the table's last. */
   readonly marks: number;
-  /** Whether the table had no rows behind the last chunk, or has more and more of them. */
+  /** The table had no rows after the last chunk, or keeps growing. */
   readonly isAtEnd: boolean;
 }
 
-/** Throws as `runStatement` does. */
+/** Throws like `runStatement`. */
 export async function runBackfill(work: Workplace, task: BackfillTask): Promise<void> {
   const { connection, database, journal, lease, signal } = work;
   signal.throwIfAborted();
@@ -113,7 +118,7 @@ async function walkChunks({ work, task, key }: Walk): Promise<Failure | undefine
   }
 }
 
-/** Where an earlier run has stopped, or before the first row. */
+/** Returns the position at which an earlier run stopped, or the start of the table. */
 async function beginning({ work, task, key }: Walk): Promise<Position> {
   const { statement, backfill } = task;
   const { table, key: column } = backfill;
@@ -124,7 +129,7 @@ async function beginning({ work, task, key }: Walk): Promise<Position> {
   return { progress, pace: firstPace(backfill.rows), marks: 0, isAtEnd: false };
 }
 
-/** Waits while the server has too much to do, or others come after too slowly. */
+/** Waits while the server is overloaded or a replica lags. */
 async function waitForOthers(
   work: Workplace,
   task: Task,
@@ -162,7 +167,7 @@ async function runChunk(
   const { work, task, key } = walk;
   const { connection, journal, lease } = work;
   const beganAt = performance.now();
-  // For this transaction only: no row comes into the chunk while its keys are compared.
+  // This applies to one transaction only, and keeps new rows out of the chunk while its keys are compared.
   await connection.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ');
   await connection.query('START TRANSACTION');
   const lock = changesRows(task) ? 'FOR UPDATE' : 'LOCK IN SHARE MODE';
@@ -197,12 +202,15 @@ async function runChunk(
   return { position, chunkMs };
 }
 
-/** Whether it changes rows that are there, most likely those that it walks; INSERT and REPLACE read them. */
+/**
+ * Returns whether the statement modifies existing rows, most likely those of the chunk. INSERT and REPLACE only read
+ * them.
+ */
 function changesRows({ statement }: Task): boolean {
   return ['UPDATE', 'DELETE'].includes(leadingWords(statement.sql, 1)[0] ?? '');
 }
 
-/** The statement, which must neither move rows into chunks to come nor add any there. */
+/** Runs the statement, and checks that it neither moves rows into later chunks nor inserts any there. */
 async function runOnChunk(walk: Walk): Promise<void> {
   const {
     work: { connection },
@@ -253,7 +261,7 @@ function tellBlocked(
   progress({ kind: 'blocked', ...placeOf(task), ...about });
 }
 
-/** Tells each percent once. */
+/** Reports progress once per percent. */
 function tellProgress({ progress }: Workplace, task: Task, before: Position, after: Position): void {
   const percent = ({ progress: { rows, total } }: Position): number =>
     Math.floor((100 * rows) / (total || 1));

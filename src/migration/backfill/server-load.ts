@@ -1,17 +1,17 @@
-/** Whether the server has so much to do that a backfill should wait. Asks the server; keeps the last answers. */
+/** Decides whether the server is too busy for a backfill, from its current and previous status. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
-/** So many statements at once are more than a database is busy with usually. */
+/** More concurrent statements than this are unusual for a healthy database. */
 const mostThreads = 25;
 /**
- * At a full redo log every statement waits until pages are written. A server in good health keeps the log at about seven
- * eighths when it is written to for long: it has no reason to write its pages sooner.
+ * When the redo log is full, every statement waits for pages to be flushed. A healthy server under sustained writes
+ * keeps it about seven eighths full, because it has no reason to flush sooner.
  */
 const fullLog = 0.95;
-/** So often in a row a full log is a reason to wait: a server at rest may never write its pages by itself. */
+/** A full redo log throttles at most this many checks in a row, because an idle server may never flush its pages. */
 const mostFullLooks = 10;
-/** What a new count weighs beside those before it: one alone is chance. */
+/** The weight of a new sample in the moving average. A single sample is too noisy. */
 const newCountWeight = 0.2;
 
 const variables = [
@@ -21,7 +21,7 @@ const variables = [
   'Innodb_checkpoint_max_age',
 ] as const;
 
-/** What the server says of itself; not every server says everything. */
+/** The server's status variables. Not every server has all of them. */
 export type ServerStatus = Readonly<Partial<Record<(typeof variables)[number], number>>>;
 
 export class ServerLoad {
@@ -34,12 +34,12 @@ export class ServerLoad {
     this.#connection = connection;
   }
 
-  /** How many statements of others run at once, by the last counts. */
+  /** The smoothed number of other running statements. */
   get others(): number {
     return this.#others;
   }
 
-  /** Why to wait; none when there is no reason. */
+  /** Returns the reason to wait, or undefined if there is none. */
   async obstacle(): Promise<string | undefined> {
     const names = variables.map((name) => `'${name}'`).join(', ');
     const [rows] = await this.#connection.query<RowDataPacket[]>(
@@ -56,7 +56,10 @@ export class ServerLoad {
   }
 }
 
-/** Why to wait, by what a server says and what it has said last; `looks` is how often it was a reason in a row. Pure. */
+/**
+ * Returns the reason to wait, given the current and previous status. `looks` counts the consecutive checks that found
+ * one. Pure.
+ */
 export function loadObstacle(
   status: ServerStatus,
   before: ServerStatus | undefined,
@@ -74,12 +77,12 @@ function isLogFull(status: ServerStatus): boolean {
   return age > fullLog * most;
 }
 
-/** One of those that run is who asks. */
+/** One of the running threads is the one that reads the status. */
 function othersIn({ Threads_running: threads = 1 }: ServerStatus): number {
   return Math.max(0, threads - 1);
 }
 
-/** A mean in which each count weighs less than the next. Pure. */
+/** Returns an exponential moving average. Pure. */
 export function smoothed(before: number | undefined, now: number): number {
   return before === undefined ? now : before + newCountWeight * (now - before);
 }

@@ -1,15 +1,15 @@
-/** What to do instead of what `migrate lint` finds. Pure. */
+/** The advice that `migrate lint` gives for each finding. Pure. */
 
 import type { Circumstances } from './circumstances.ts';
 import type { Rule } from './rules.ts';
 import type { GoneName } from './schema-names.ts';
 
-/** What a file that takes away what older versions need is marked with. */
+/** How the advice refers to a contract migration, which removes what older versions need. */
 export const contractMark = 'marked "-- holdfast: contract"';
 
 const contractLater = `expand first: add the new form beside the old one and keep both alike (a trigger, a default, a view of the old name); take the old one away in a file ${contractMark}`;
 
-/** By the number of the server's error; see https://mariadb.com/kb/en/mariadb-error-codes/. */
+/** The advice by server error number. See https://mariadb.com/kb/en/mariadb-error-codes/. */
 const byCode = new Map<number, string>([
   [1054, `the old column has to stay: ${contractLater}`],
   [
@@ -79,18 +79,18 @@ const byRule: Readonly<Record<Rule, string>> = {
 const otherCollation = `the new collation or type takes for equal what was different: leave the columns of unique keys as they are, by a COLLATE of their own, until a file ${contractMark}`;
 const otherDefault = `let the new version give the value itself, and change the default in a file ${contractMark}`;
 
-/** Errors that say that a name is gone, or that columns are counted. */
+/** Errors that mean that a name is gone, or that the column count has changed. */
 const nameCodes = new Set([1054, 1136, 1146, 1305, 4091]);
-/** What a name that is gone shows by where nothing is refused. */
+/** The rules that report a removed name when no statement fails. */
 const nameRules = new Set<Rule>(['changes-result', 'removes-name']);
 
 export interface Cause extends Partial<Circumstances> {
   readonly rule: Rule;
-  /** Of the server's error. */
+  /** The server's error number. */
   readonly code?: number;
 }
 
-/** The rewrite that would not have this finding. */
+/** Returns the rewrite that would avoid this finding. */
 export function rewriteOf(cause: Cause): string {
   const { rule, code, gone = [] } = cause;
   const isByName = code === undefined ? nameRules.has(rule) : nameCodes.has(code);
@@ -104,7 +104,7 @@ function byChange({ rule, code, hasNewKey, hasNewDefault }: Cause): string | und
   return rule === 'changes-effect' && hasNewDefault === true ? otherDefault : undefined;
 }
 
-/** Whether it is a column that the error is about. */
+/** Scores 1 if the name is of the kind (table or column) that the error is about. */
 function fitting({ column }: GoneName, code: number | undefined): number {
   return (column === undefined) === (code === 1146) ? 1 : 0;
 }
@@ -120,10 +120,10 @@ function keepName({ kind, column, successor }: GoneName): string {
     : `add ${successor} as a new column, keep both alike by triggers, fill it by a backfill, and drop the old one in a file ${contractMark}`;
 }
 
-/** For what is gone between two statements and back afterwards. */
+/** The advice for something that is missing between two statements and back afterwards. */
 export const withoutGap =
   'leave no gap: CREATE OR REPLACE instead of DROP and CREATE, one ALTER TABLE instead of two, one RENAME TABLE for all names';
 
-/** For what a contract takes away from older versions, as it should. */
+/** The advice for something that a contract migration removes, as it is meant to. */
 export const inContract =
   'nothing, if the version of this release does not need it: a contract runs when no instance of an older one is left';

@@ -1,18 +1,18 @@
-/** The single changes of an ALTER TABLE, so that each can be looked at alone. Pure. */
+/** Splits an ALTER TABLE into its individual changes, so that each can be examined alone. Pure. */
 
 import { leadingTokens } from '../allowed-statement.ts';
 import { bareStatement } from '../altered-table.ts';
 
 export interface AlterParts {
-  /** What stands before them, such as `ALTER TABLE shops`. */
+  /** The text before the changes, such as `ALTER TABLE shops`. */
   readonly head: string;
-  /** Such as `ADD mark INT`, without what only says how it is to be done. */
+  /** The changes, such as `ADD mark INT`, without the ALGORITHM and LOCK clauses. */
   readonly parts: readonly string[];
 }
 
 const mannerOnly = /^(?:ALGORITHM|LOCK)\b/i;
 
-/** None for any other statement. */
+/** Returns undefined for any other statement. */
 export function alterParts(sql: string): AlterParts | undefined {
   const bare = bareStatement(sql);
   const tokens = leadingTokens(bare, Number.POSITIVE_INFINITY);
@@ -33,7 +33,7 @@ export function alterParts(sql: string): AlterParts | undefined {
   };
 }
 
-/** Where the first change stands, behind the name and how long to wait for the table. */
+/** Returns the index of the first change, after the table name and any WAIT clause. */
 function behindName(words: readonly string[], from: number): number {
   let at = words[from] === 'IF' ? from + 2 : from;
   at += words[at + 1] === '.' ? 3 : 1;

@@ -1,6 +1,6 @@
 /**
- * What the recorded statements do before a migration. Each is sent twice: what is not the same both times (a
- * number of its own for each row, UUID()) can't be compared later.
+ * Records what the recorded statements do before a migration. Each is run twice, because values that differ between the
+ * two runs (generated ids, UUID()) cannot be compared later.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -19,30 +19,30 @@ import { variations } from './variation.ts';
 export interface Known {
   readonly recorded: SentStatement;
   readonly isOrdered: boolean;
-  /** It may change rows, also by a routine that it calls. */
+  /** It may change rows, directly or through a routine. */
   readonly isWrite: boolean;
   readonly done: Done;
   readonly unstable: Unstable;
-  /** What became of other values, as far as they were accepted. */
+  /** The outcomes of the value variations that were accepted. */
   readonly tried: readonly Tried[];
 }
 
 export interface Untried {
   readonly recorded: RecordedStatement;
-  /** What the server says to it. */
+  /** The server's error. */
   readonly reason: string;
 }
 
 export interface Baseline {
   readonly tables: readonly KnownTable[];
-  /** Of each of the tables. */
+  /** The rows of each table. */
   readonly rows: TableRows;
   readonly statements: readonly Known[];
   /** Statements that could not be tried, and why. */
   readonly untried: readonly Untried[];
 }
 
-/** Observes every statement; the connection must take several at once. Stops when the signal says so. */
+/** Runs every recorded statement, until the signal is aborted. The connection must allow multiple statements. */
 export async function observeBaseline(
   connection: Connection,
   { database, signal }: { readonly database: string; readonly signal: AbortSignal },
@@ -61,7 +61,7 @@ export async function observeBaseline(
   return { tables, rows: place.rows, statements, untried };
 }
 
-/** What these say is of the server and the connection, or chance, and no data of the application's. */
+/** These return server state, connection state or random values, and not application data. */
 const aboutServer = [
   'connection_id',
   'found_rows',
@@ -76,7 +76,7 @@ function isAboutServer(statement: string): boolean {
   return aboutServer.some((word) => words.has(word));
 }
 
-/** What it does, or why that can't be known. */
+/** Returns the statement's behavior, or the reason why it cannot be observed. */
 async function observeKnown(place: Replay, sent: RecordedStatement): Promise<Known | string> {
   const asSent = await replay(place, sent);
   const recorded = await settleValues(place, sent, asSent);

@@ -1,4 +1,4 @@
-/** What recorded statements notice, as findings of the statements of a migration. Pure. */
+/** Turns broken recorded statements into findings on the migration's statements. Pure. */
 
 import type { Step } from '../shadow/rehearsal.ts';
 import type { Circumstances } from './circumstances.ts';
@@ -20,7 +20,7 @@ const guess = {
   rewrite: 'see that no version that runs needs such rows',
 } as const;
 
-/** One finding for each step, rule and error. */
+/** Returns one finding for each combination of step, rule and error. */
 export function brokenFindings(
   broken: readonly Broken[],
   circumstances: ReadonlyMap<Step, Circumstances>,

@@ -1,6 +1,6 @@
 /**
- * Views and triggers that a migration leaves broken: they refer to a table, a column or a routine that is gone, and
- * nobody notices before somebody uses them. Those that a later statement corrects are none.
+ * Finds views and triggers that a migration leaves referring to a missing table, column or routine. The server reports
+ * that only when they are used. Objects that a later statement fixes are not reported.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -11,7 +11,7 @@ import type { Step } from '../shadow/rehearsal.ts';
 import { findingOf, type Finding } from './finding.ts';
 
 export interface ObjectsPlace {
-  /** To a shadow. */
+  /** A connection to the shadow. */
   readonly application: Connection;
   readonly database: string;
 }
@@ -19,13 +19,13 @@ export interface ObjectsPlace {
 interface BrokenObject {
   readonly object: string;
   readonly reason: string;
-  /** The statement that broke it so; none for what was so before. */
+  /** The statement that broke it. It is absent if the object was already broken. */
   readonly step?: Step;
 }
 
 export class BrokenObjects {
   readonly #place: ObjectsPlace;
-  /** An object may be broken for one reason after the other. */
+  /** An object can have several entries, if it broke for one reason after another. */
   #broken: readonly BrokenObject[];
 
   private constructor(place: ObjectsPlace, reasons: ReadonlyMap<string, string>) {
@@ -37,7 +37,7 @@ export class BrokenObjects {
     return new BrokenObjects(place, await readBroken(place, schema));
   }
 
-  /** To be called after each statement that has changed the schema to this one. */
+  /** Call it after each statement that changed the schema, with the new schema. */
   async after(step: Step, schema: Schema): Promise<void> {
     const reasons = await readBroken(this.#place, schema);
     const still = this.#broken.filter(({ object }) => reasons.has(object));
@@ -49,7 +49,7 @@ export class BrokenObjects {
     ];
   }
 
-  /** What is broken at the end and was not before. */
+  /** Returns the objects that are broken at the end and were not before. */
   findings(): Finding[] {
     return this.#broken.flatMap(({ object, reason, step }) =>
       step
@@ -85,7 +85,7 @@ function triggeredTables(schema: Schema): string[] {
   return [...new Set(tables)];
 }
 
-/** Of those tables that can take back what triggers do, with a column that can be written. */
+/** Returns one writable column for each InnoDB table, since only those can roll back what triggers do. */
 async function writtenColumns(
   application: Connection,
   database: string,
@@ -102,10 +102,13 @@ async function writtenColumns(
   return rows.map((row) => ({ table: String(row['name']), column: String(row['written']) }));
 }
 
-/** Any row will do: what it lacks is left empty. */
+/** Relaxes all checks, because any row will fire the triggers. */
 const carelessly = "SET STATEMENT sql_mode = '', foreign_key_checks = 0, check_constraint_checks = 0 FOR";
 
-/** Lets a row come, change and go, and takes that back. @returns what a trigger misses, by what it is for */
+/**
+ * Inserts, updates and deletes a row, and rolls that back.
+ * @returns the missing-object error for each trigger event
+ */
 async function brokenTriggers(
   application: Connection,
   table: string,

@@ -1,4 +1,4 @@
-/** What of a change of the schema decides about what to do instead. Pure. */
+/** The properties of a schema change that determine the advice. Pure. */
 
 import { leadingWords } from '../allowed-statement.ts';
 import { altersTable } from '../altered-table.ts';
@@ -6,11 +6,11 @@ import type { SchemaChange } from '../schema-difference.ts';
 import type { GoneName } from './schema-names.ts';
 
 export interface Circumstances {
-  /** What the statement has taken away. */
+  /** The names that the statement removed. */
   readonly gone: readonly GoneName[];
-  /** It has made a unique key. */
+  /** The statement created a unique key. */
   readonly hasNewKey: boolean;
-  /** It has given a column that was there another default. */
+  /** The statement changed the default of an existing column. */
   readonly hasNewDefault: boolean;
 }
 
@@ -24,9 +24,9 @@ export function circumstancesOf(changed: SchemaChange, gone: readonly GoneName[]
 }
 
 /**
- * Whether the server may find the same rows in another way after it: then it gives them in another order, or others where
- * a LIMIT leaves it the choice, as it might at any time. So after a change of indexes, also beside new columns, and after a
- * statement that only writes a table anew or counts it.
+ * Returns whether the statement may only have changed query plans. The server may then return rows in a different
+ * order, or different rows under a LIMIT, as it could at any time. This is the case after an index change, even with
+ * new columns, and after a statement that only rebuilds or analyzes a table.
  */
 export function isOtherWay(sql: string, changed: SchemaChange): boolean {
   if (changed.length === 0)
@@ -50,7 +50,7 @@ interface ChangedLines {
   readonly left: readonly string[];
 }
 
-/** Of each table that was there before. */
+/** Returns the added and removed definition lines of each existing table. */
 function changedLines(changed: SchemaChange): ChangedLines[] {
   return changed.flatMap(({ object, found, expected }) => {
     if (!object.startsWith('table ') || found === undefined || expected === undefined) return [];
@@ -64,7 +64,7 @@ function changedLines(changed: SchemaChange): ChangedLines[] {
   });
 }
 
-/** As SHOW CREATE TABLE has them, without their commas. */
+/** Splits the output of SHOW CREATE TABLE into lines, without their trailing commas. */
 function linesOf(definition: string): string[] {
   return definition.split('\n').map((line) => line.trim().replace(/,$/, ''));
 }

@@ -1,9 +1,9 @@
-/** What the server complains of when it refuses a statement, without the values in its message. Pure. */
+/** Identifies a server error, without the values in its message. Pure. */
 
 export interface Complaint {
-  /** The server's number of the error; see https://mariadb.com/kb/en/mariadb-error-codes/. */
+  /** The server's error number. See https://mariadb.com/kb/en/mariadb-error-codes/. */
   readonly code: number;
-  /** The key, column or constraint that it names, with its table where the server says that. */
+  /** The key, column or constraint that the error names, with its table if the server gives one. */
   readonly about: string;
 }
 
@@ -13,24 +13,24 @@ export function complaintOf(code: number, message: string): Complaint {
   return { code, about: [...message.matchAll(named)].map(([name]) => name).join(' ') };
 }
 
-/** Another row has the same in a unique key. */
+/** Another row has the same value in a unique key. */
 export const duplicateEntry = 1062;
 
-/** A row is referred to by a foreign key. */
+/** A foreign key references the row. */
 export const rowIsReferred = 1451;
 
-/** A key, a foreign key from either side, a CHECK, a routine or trigger of the application's own. */
+/** Errors from a unique key, either side of a foreign key, a CHECK, or the application's own routine or trigger. */
 const aboutRows = new Set([duplicateEntry, rowIsReferred, 1452, 4025, 1644]);
 
-/** Whether other rows or values would do, and nothing is wrong with the statement itself. */
+/** Returns whether the statement itself is valid, and would work with other rows or values. */
 export function isAboutRows({ code }: Complaint): boolean {
   return aboutRows.has(code);
 }
 
-/** Syntax, and names that are unknown or taken already. */
+/** Syntax errors, and errors for unknown or duplicate names. */
 const aboutNames = new Set([1050, 1051, 1054, 1060, 1061, 1064, 1072, 1091, 1146, 1304, 1305, 1359]);
 
-/** Whether no row can be the reason. */
+/** Returns whether the error cannot be caused by any row. */
 export function isAboutNames(code: number): boolean {
   return aboutNames.has(code);
 }

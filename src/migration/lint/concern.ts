@@ -1,9 +1,9 @@
-/** Which writes a change of the schema can concern, by the tables that a write was seen to change. Pure. */
+/** Decides which writes a schema change can affect, from the tables that each write was seen to modify. Pure. */
 
 import type { ObjectDifference, SchemaChange } from '../schema-difference.ts';
 import type { Effect } from './effect.ts';
 
-/** False only where the change lies beside all that the write changed, its triggers included. */
+/** Returns false only if the change is unrelated to everything that the write and its triggers modified. */
 export function isConcerned(effect: Effect, changed: SchemaChange): boolean {
   if (changed.length === 0) return false;
   const written = new Set(effect.map(({ table }) => table));
@@ -14,13 +14,13 @@ export function isConcerned(effect: Effect, changed: SchemaChange): boolean {
   });
 }
 
-/** The tables whose writes a changed object can concern. */
+/** Returns the tables whose writes a changed object can affect. */
 function tablesOf({ object, expected, found }: ObjectDifference): readonly string[] | 'any' {
   const [kind = '', name = ''] = /^(\w+) (.*)$/s.exec(object)?.slice(1) ?? [];
   const definitions = `${expected ?? ''}\n${found ?? ''}`;
   switch (kind) {
     case 'table':
-      // As the server writes it: a foreign key stands on a line of its own.
+      // The server prints each foreign key on its own line.
       return [
         name,
         ...[...definitions.matchAll(/ REFERENCES `((?:[^`]|``)+)`/g)].map(([, to]) => unquoted(to)),
@@ -30,7 +30,7 @@ function tablesOf({ object, expected, found }: ObjectDifference): readonly strin
     case 'event':
       return [];
     default:
-      // Nobody can depend on what was not there.
+      // Nothing can depend on an object that did not exist.
       return found === undefined ? [] : 'any';
   }
 }

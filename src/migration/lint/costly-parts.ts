@@ -1,6 +1,6 @@
 /**
- * Finds out which changes of an ALTER TABLE cost what the whole costs, and whether they cost less one by one: the server
- * is asked, on a copy of the empty table in a database of its own on the shadow.
+ * Finds which changes of an ALTER TABLE cause its cost, and whether they are cheaper one by one. It tries them on an
+ * empty copy of the table, in a scratch database on the shadow.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -13,7 +13,7 @@ import { tryStatement, type Trial } from './lock-trial.ts';
 
 export interface CostlyStatement {
   readonly sql: string;
-  /** Of the table before the statement, as the server writes it; none when there was none of the name. */
+  /** The table's definition before the statement, or undefined if the table did not exist. */
   readonly definition: string | undefined;
   readonly isCostly: (trial: Trial) => boolean;
 }
@@ -21,7 +21,7 @@ export interface CostlyStatement {
 const scratch = 'holdfast_lint_scratch';
 
 interface CostlyPlace {
-  /** On the shadow, in `database`; it is left so. */
+  /** A connection to the shadow that uses `database`, and is left that way. */
   readonly migrator: Connection;
   readonly database: string;
 }
@@ -52,7 +52,7 @@ async function isMade(migrator: Connection, sql: string): Promise<boolean> {
     await migrator.query(sql);
     return true;
   } catch (error) {
-    // The session of the file may refuse what another one has made.
+    // The file's session settings may reject a definition that another session created.
     refusalNumber(error);
     return false;
   }
@@ -62,7 +62,10 @@ interface Attempt extends Pick<AlterParts, 'parts'>, Pick<CostlyStatement, 'isCo
   readonly table: string;
 }
 
-/** In an order in which they run: an index may be named before its column. What never runs alone counts as costly. */
+/**
+ * Tries the parts in an order that works, since an index may be listed before its column. A part that never runs alone
+ * counts as costly.
+ */
 async function tryParts(
   migrator: Connection,
   { table, parts, isCostly }: Attempt,

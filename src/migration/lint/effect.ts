@@ -1,16 +1,16 @@
 /**
- * What a write has done, found by comparing all rows before and after it. Pure. Rows are looked at through the
- * names of tables and columns that the running version knows, whatever stands behind them now.
+ * Computes a write's effect by comparing all rows before and after it. Rows are read through the table and column names
+ * that the running version knows, whatever those names refer to now. Pure.
  */
 
-/** Every value as the server writes it. */
+/** A row with every value in the server's text form. */
 export type Row = Readonly<Record<string, string | null>>;
 
 /** A table as the running version knows it. */
 export interface KnownTable {
   readonly name: string;
   readonly columns: readonly string[];
-  /** Of its primary key; empty when it has none. */
+  /** The primary key's columns. It is empty if there is none. */
   readonly key: readonly string[];
 }
 
@@ -21,13 +21,13 @@ export interface RowChange {
   readonly table: string;
   readonly action: 'insert' | 'update' | 'delete';
   readonly key: Row;
-  /** All values of a new row; of a changed one those that are new. */
+  /** All values of an inserted row, or the changed values of an updated one. */
   readonly cells: Row;
 }
 
 export type Effect = readonly RowChange[];
 
-/** What has happened from `before` to `after`. */
+/** Returns the row changes between `before` and `after`. */
 export function effectOf(tables: readonly KnownTable[], before: TableRows, after: TableRows): Effect {
   return tables.flatMap((table, index) => tableEffect(table, before[index] ?? [], after[index] ?? []));
 }
@@ -45,7 +45,7 @@ function tableEffect(table: KnownTable, before: readonly Row[], after: readonly 
   }
   for (const [id, row] of old) {
     if (present.has(id)) continue;
-    // Without a key the whole row says which it is.
+    // Without a primary key, the whole row identifies it.
     const cells = table.key.length === 0 ? row : {};
     changes.push({ table: table.name, action: 'delete', key: keyOf(table, row), cells });
   }
@@ -56,7 +56,7 @@ function keyOf({ key }: KnownTable, row: Row): Row {
   return Object.fromEntries(key.map((column) => [column, row[column] ?? null]));
 }
 
-/** Rows under a text that tells them apart; rows that are the same in it are counted. */
+/** Indexes rows by their key. Duplicates get a running number. */
 function byKey(table: KnownTable, rows: readonly Row[]): Map<string, Row> {
   const found = new Map<string, Row>();
   const counts = new Map<string, number>();
@@ -69,7 +69,7 @@ function byKey(table: KnownTable, rows: readonly Row[]): Map<string, Row> {
   return found;
 }
 
-/** Each change as a text, in an order of its own, without the columns that don't count. */
+/** Serializes the changes in sorted order, leaving out the columns that do not count. */
 export function comparableEffect(effect: Effect, counts: (column: string) => boolean): string[] {
   const kept = (table: string, row: Row): Row =>
     Object.fromEntries(Object.entries(row).filter(([column]) => counts(`${table}.${column}`)));
@@ -87,7 +87,7 @@ function sorted(row: Row): (readonly [string, string | null])[] {
 type Cells = readonly (readonly [column: string, value: string | null])[];
 type Comparable = readonly [table: string, action: string, key: Cells, cells: Cells];
 
-/** What lies between two changes as `comparableEffect` has them: what was done before, and what is done now. */
+/** Describes the difference between two changes from `comparableEffect`: the earlier one and the current one. */
 export function describeEffects(before: string | undefined, after: string | undefined): string {
   const [was, is] = [before, after].map((text) => JSON.parse(text ?? '[]') as Comparable) as [
     Comparable,

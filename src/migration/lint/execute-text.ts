@@ -1,17 +1,17 @@
 /**
- * A recorded statement as SQL that the server itself prepares and gives its parameters, so that nobody has to
- * find the question marks. Pure. Holds for a session without NO_BACKSLASH_ESCAPES.
+ * Turns a recorded statement into EXECUTE IMMEDIATE, so that the server binds the parameters and nothing here has to
+ * find the question marks. It assumes a session without NO_BACKSLASH_ESCAPES. Pure.
  */
 
 import type { Parameter } from './recording.ts';
 
-/** EXECUTE IMMEDIATE with typed literals. */
+/** Returns EXECUTE IMMEDIATE with typed literals. */
 export function executeText(statement: string, parameters: readonly Parameter[]): string {
   const using = parameters.length === 0 ? '' : ` USING ${parameters.map(literal).join(', ')}`;
   return `EXECUTE IMMEDIATE ${textLiteral(statement)}${using}`;
 }
 
-/** The value as its type is written. */
+/** Returns the SQL literal for a typed value. */
 export function literal({ type, value }: Parameter): string {
   if (value === null) return 'NULL';
   switch (type) {
@@ -34,7 +34,7 @@ export function literal({ type, value }: Parameter): string {
   }
 }
 
-/** A text that is no number is given as it is: the server says what it thinks of it. */
+/** A value that is not a number is passed as a string, and the server decides what to do with it. */
 function numberLiteral(value: string | number, form: RegExp): string {
   const text = String(value);
   return form.test(text) ? text : textLiteral(text);

@@ -1,6 +1,6 @@
 /**
- * Finds values that the server takes where several of the sent ones stand in the way: of two unique columns, say, both have
- * rows with the made-up value. One value after the other is changed, as long as the server then complains of something else.
+ * Searches for parameter values that the server accepts when several of the recorded ones conflict, for example in two
+ * unique columns. It changes one value at a time, for as long as that leads to a different error.
  */
 
 import { isAboutRows, type Complaint } from './complaint.ts';
@@ -9,13 +9,16 @@ import type { Parameter } from './recording.ts';
 type Parameters = readonly Parameter[];
 
 export interface Search {
-  /** The same with one value at a time changed to others that may fit. */
+  /** Returns candidates that each differ in one value. */
   readonly others: (parameters: Parameters) => readonly Parameters[];
-  /** Sends the statement with each of them. @returns what the server says to each; nothing where it takes it */
+  /**
+   * Runs the statement with each candidate.
+   * @returns the error for each, or undefined where the server accepts it
+   */
   readonly tryAll: (candidates: readonly Parameters[]) => Promise<readonly (Complaint | undefined)[]>;
 }
 
-/** So many different complaints are followed up. */
+/** At most this many different errors are followed up. */
 const mostComplaints = 12;
 
 export async function findAccepted(
@@ -34,7 +37,7 @@ export async function findAccepted(
       const complaint = complaints[index];
       const key = keyOf(complaint);
       if (!complaint || known.has(key) || known.size > mostComplaints) continue;
-      // A value that is too long, say, leads nowhere.
+      // Other errors, such as a value that is too long, are dead ends.
       if (!isAboutRows(complaint) && complaint.code !== first?.code) continue;
       known.add(key);
       waiting.push(candidate);

@@ -1,4 +1,4 @@
-/** A finding of `migrate lint`, and what the file allows of them. Pure. */
+/** A finding of `migrate lint`, and how a file's directives affect it. Pure. */
 
 import { shownStatement } from '../migration-failure.ts';
 import type { Step } from '../shadow/rehearsal.ts';
@@ -7,14 +7,14 @@ import { inContract, rewriteOf, withoutGap } from './advice.ts';
 import type { Circumstances } from './circumstances.ts';
 import { rules, type Rule } from './rules.ts';
 
-/** What a statement of the running version notices. */
+/** How one statement of the running version is affected. */
 export interface Use {
-  /** The recorded statement, by its name or its text. */
+  /** The recorded statement's name or text. */
   readonly statement: string;
-  /** Who was seen to send it: services, or accounts of the database. */
+  /** The services or database accounts that were seen to send it. */
   readonly seen?: readonly string[];
   readonly what: string;
-  /** The statement of the same migration after which it works again, as FILE:LINE. */
+  /** The later statement of the migration after which it works again, as FILE:LINE. */
   readonly until?: string;
 }
 
@@ -23,15 +23,15 @@ export interface Finding {
   /** An error fails the lint. */
   readonly severity: 'error' | 'warning';
   readonly file: string;
-  /** From 1. */
+  /** The 1-based line number. */
   readonly line: number;
-  /** The statement of the migration, shortened; without passwords. */
+  /** The migration's statement, shortened and without passwords. */
   readonly statement: string;
   readonly message: string;
   readonly uses: readonly Use[];
-  /** How to do it so that nothing is found. */
+  /** How to rewrite the statement to avoid the finding. */
   readonly rewrite: string;
-  /** Why it is no error here, as the file says. */
+  /** The reason from the file's `allow` directive. */
   readonly allowed?: string;
 }
 
@@ -40,19 +40,19 @@ export interface Found extends Partial<Circumstances> {
   readonly severity?: Finding['severity'];
   readonly message?: string;
   readonly uses?: readonly Use[];
-  /** Of the server's error. */
+  /** The server's error number. */
   readonly code?: number;
-  /** What to do instead, where that is known better than by the rule. */
+  /** Specific advice, which replaces the rule's general advice. */
   readonly rewrite?: string;
 }
 
-/** That a recorded statement notices something. */
+/** Builds the entry for an affected recorded statement. */
 export function useOf(recorded: RecordedStatement, what: string): Use {
   const { seen } = recorded;
   return { statement: nameOf(recorded), ...(seen === undefined ? {} : { seen }), what };
 }
 
-/** What is found of one statement of a migration, as its file allows it. */
+/** Builds the finding for one migration statement, taking its file's directives into account. */
 export function findingOf({ file, statement }: Step, found: Found): Finding {
   const { rule, uses = [] } = found;
   const allowance = statement.allowances.find((allowance) => allowance.rule === rule);
@@ -74,12 +74,12 @@ export function findingOf({ file, statement }: Step, found: Found): Finding {
   };
 }
 
-/** What only older versions notice, by the time when a contract runs. */
+/** Returns whether the finding affects only older versions, which are gone when a contract migration runs. */
 function isForOthers(phase: string, { rule, severity }: Found): boolean {
   return phase === 'contract' && severity === undefined && rule !== 'fails';
 }
 
-/** A contract file runs when no instance of an older version is left: then nobody sends what it breaks. */
+/** A contract migration runs when no instance of an older version is left, so nothing still sends what it breaks. */
 function severityIn(phase: string, rule: Rule): Finding['severity'] {
   return phase === 'contract' && rule !== 'fails' ? 'warning' : 'error';
 }

@@ -1,13 +1,13 @@
-/** The tables that the running version knows, and their rows, looked at by the names that it knows. */
+/** Reads the tables that the running version knows, and their rows, through the names that it knows. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { journalTable, leaseTable, quoted } from '../own-tables.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 
-/** The rows of larger tables are not compared: what is written there is seen by its count only. */
+/** Rows of larger tables are not compared. Writes to them show only in the affected-row count. */
 const mostRows = 2_000;
 
-/** The base tables of the database that are small enough to be compared row by row. */
+/** Returns the database's base tables that are small enough to be compared row by row. */
 export async function knownTables(connection: Connection, database: string): Promise<KnownTable[]> {
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT c.TABLE_NAME AS name, c.COLUMN_NAME AS col, c.COLUMN_KEY = 'PRI' AS is_key
@@ -26,7 +26,7 @@ export async function knownTables(connection: Connection, database: string): Pro
   return [...tables].map(([name, { columns, key }]) => ({ name, columns, key }));
 }
 
-/** What of `tables` can be read now, by tables or views of their names. */
+/** Returns the parts of `tables` that can still be read, through tables or views of the same names. */
 export async function readableTables(
   connection: Connection,
   database: string,
@@ -46,7 +46,7 @@ export async function readableTables(
   return readable;
 }
 
-/** A view may be there and lead nowhere. */
+/** A view may exist but be broken. */
 async function canBeRead(connection: Connection, table: KnownTable): Promise<boolean> {
   try {
     await connection.query(`${rowsText(table)} LIMIT 0`);
@@ -57,21 +57,21 @@ async function canBeRead(connection: Connection, table: KnownTable): Promise<boo
   }
 }
 
-/** The query for all rows of a table, in what it is known for. */
+/** Returns the query for the known columns of all rows of a table. */
 export function rowsText({ name, columns }: KnownTable): string {
   return `SELECT ${columns.map(quoted).join(', ')} FROM ${quoted(name)}`;
 }
 
-/** The present rows; the connection must take several statements at once. */
+/** Returns the current rows. The connection must allow multiple statements. */
 export async function readRows(connection: Connection, tables: readonly KnownTable[]): Promise<TableRows> {
   if (tables.length === 0) return [];
-  // With a second statement there are always several sets.
+  // The extra statement ensures that the driver always returns a list of result sets.
   const sql = [...tables.map(rowsText), 'DO 0'].join(';\n');
   const [sets] = await connection.query<RowDataPacket[][]>({ sql, typeCast: asText });
   return sets.slice(0, tables.length);
 }
 
-/** Every value as the server writes it: what a client makes of it is not the question. */
+/** Keeps every value in the server's text form, so that the driver's conversions play no part. */
 export function asText(field: { string(): string | null }): string | null {
   return field.string();
 }

@@ -1,7 +1,6 @@
 /**
- * Lints the files of a set that are still to be applied, on a shadow that has the schema before them: from the
- * history of the set, or copied from the live database where the history leads elsewhere. The live database is
- * only read.
+ * Lints a set's pending files on a shadow database. The shadow's starting schema is built from the set's history, or
+ * copied from the live database if the history does not match it. The live database is only read.
  */
 
 import { UserError } from '../../base/errors.ts';
@@ -29,33 +28,33 @@ import { notChecked, untriedStatements, type UntriedStatement } from './unchecke
 export interface LintOptions {
   readonly set: MigrationSet;
   readonly shadow: ShadowSettings;
-  /** What the running version sends; without it only locks and names are looked at. */
+  /** The statements that the running version sends. Without them only locks and names are checked. */
   readonly recording?: Recording;
-  /** The live database; see connection-url.ts. */
+  /** The live database's URL. See connection-url.ts. */
   readonly url?: string;
-  /** Without a live database: the version up to which files count as applied. */
+  /** Without a live database, the version up to which files count as applied. */
   readonly from?: string;
-  /** For which tables are judged; by default that of the live database. */
+  /** The topology for which tables are checked. The default is the live database's. */
   readonly topology?: SeveralServers | undefined;
   readonly signal: AbortSignal;
 }
 
 export interface LintReport {
-  /** In the order of the statements. */
+  /** The findings, in statement order. */
   readonly findings: readonly Finding[];
-  /** What could not be checked, in sentences. */
+  /** Messages about what could not be checked. */
   readonly unchecked: readonly string[];
-  /** How many statements were looked at. */
+  /** How many migration statements were checked. */
   readonly statements: number;
   /** How many recorded statements were tried. */
   readonly tried: number;
-  /** Those that could not be. */
+  /** The recorded statements that could not be tried. */
   readonly untried: readonly UntriedStatement[];
 }
 
 /**
- * Throws `UserError` for an allowance of no rule, a set that is refused and where mariadbd is missing,
- * `OperationError` when the shadow or the live database fails.
+ * @throws UserError for an `allow` directive with an unknown rule, for a refused set, and if mariadbd is missing
+ * @throws OperationError if the shadow or the live database fails
  */
 export async function lintMigrations(options: LintOptions): Promise<LintReport> {
   const { set, url, from, recording, shadow, signal } = options;
@@ -75,7 +74,10 @@ export async function lintMigrations(options: LintOptions): Promise<LintReport> 
   return lintOnShadow(options, situation);
 }
 
-/** What fails may fail because of rows that nobody has: then it is tried without those, first in the tables that it names. */
+/**
+ * A statement may fail only because of synthetic rows. It is then retried without them, starting with the tables that
+ * it names.
+ */
 async function lintOnShadow(options: LintOptions, situation: Situation): Promise<LintReport> {
   const unfilled = new Set<string>();
   const open: string[] = [];
@@ -94,18 +96,21 @@ async function lintOnShadow(options: LintOptions, situation: Situation): Promise
   }
 }
 
-/** Which of the tables the statement names. */
+/** Returns the tables that the statement names. */
 function namesIn({ statement: { sql } }: Step, tables: readonly string[]): string[] {
   const words = wordsOf(sql);
   return tables.filter((table) => words.has(table.toLowerCase()));
 }
 
-/** The shadow ends with this process, which a busy machine may leave without its turn for long. */
+/**
+ * The shadow's idle timeout. It is long because a busy machine may starve this process, and the shadow exits with it
+ * anyway.
+ */
 const patientSeconds = 86_400;
 
 interface Linted extends LintedSteps {
   readonly report: LintReport;
-  /** The tables without rows that were given some. */
+  /** The empty tables that were given synthetic rows. */
   readonly filled: readonly string[];
 }
 
@@ -121,7 +126,7 @@ function namedTimeZones(
   return timeZonesIn([...texts, ...sent], zones);
 }
 
-/** `unfilled`: tables that get no made-up rows. */
+/** @param unfilled the tables that get no synthetic rows */
 function lintOnce(
   { signal, shadow: where, recording, topology }: LintOptions,
   situation: Situation,

@@ -1,4 +1,4 @@
-/** Connections to a shadow on which migrations are linted. */
+/** The connections to the shadow on which migrations are linted. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { SeveralServers } from '../../app/several-servers.ts';
@@ -11,35 +11,35 @@ import type { TableSizes } from '../table-sizes.ts';
 export interface Connections {
   /** Runs the migrations. */
   readonly migrator: Connection;
-  /** Sends what the running version sends; takes several statements at once. */
+  /** Sends the running version's statements. It allows multiple statements. */
   readonly application: Connection;
 }
 
 export interface LintPlace extends Connections {
   readonly database: string;
-  /** What each file begins with. */
+  /** The session settings that each file starts with. */
   readonly session: SessionSettings;
-  /** Of the live tables; none when no database is known. */
+  /** The sizes of the live tables. They are absent without a live database. */
   readonly sizes?: TableSizes;
-  /** A schema change stops all writes of a Galera cluster; see live-settings.ts. */
+  /** Schema changes block all writes of a Galera cluster. See live-settings.ts. */
   readonly stopsCluster?: boolean;
-  /** Tables are judged for it; they are not for a single or an external server. */
+  /** The topology for which tables are checked. They are not checked for a single or an external server. */
   readonly topology?: SeveralServers | undefined;
-  /** Tables whose rows are made up. */
+  /** The tables with synthetic rows. */
   readonly madeUp?: readonly string[];
-  /** It is not known what is applied: a version may run before each file. */
+  /** It is unknown which files are applied, so a version of the application may be running before each file. */
   readonly isAnyApplied?: boolean;
-  /** What pending statements lock, as far as the live server can tell. */
+  /** The rows that pending statements would lock, as far as the live server can predict. */
   readonly locked?: ReadonlyMap<Statement, LockedRows | undefined>;
   readonly signal: AbortSignal;
 }
 
-/** The migrations run so long after what the running version sends, in s: a changed time is seen. */
+/** Migrations run this many seconds after the recorded statements, so that a changed timestamp is noticed. */
 const laterSeconds = 3_600;
-/** How long one statement may take on the shadow, in s. */
+/** The timeout of one statement on the shadow, in seconds. */
 const statementSeconds = 60;
 
-/** For both, the time stands still, so that two runs of a statement see the same. */
+/** Opens both connections with a frozen clock, so that two runs of a statement see the same time. */
 export async function openConnections(shadow: ShadowServer, session: SessionSettings): Promise<Connections> {
   const migrator = await shadow.connect();
   const application = await shadow.connect({ multipleStatements: true });

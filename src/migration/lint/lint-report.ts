@@ -1,11 +1,11 @@
-/** Findings as people read them, and as GitHub shows them beside the lines of a change. Pure. */
+/** Formats findings for the terminal and as GitHub annotations. Pure. */
 
 import { counted } from '../../base/format.ts';
 import type { Finding } from './finding.ts';
 import type { LintReport } from './lint-migrations.ts';
 import { describeUntried } from './unchecked.ts';
 
-/** Lines for people. */
+/** Returns the lines for the terminal. */
 export function describeReport({ findings, unchecked, statements, untried }: LintReport): string[] {
   const errors = findings.filter(({ severity }) => severity === 'error').length;
   const lines = findings.flatMap((finding) => [
@@ -31,8 +31,8 @@ function describeUse({ statement, seen, what, until }: Finding['uses'][number]):
 }
 
 /**
- * Workflow commands, one for each finding and each recorded statement that could not be tried, and one for whatever else was
- * not checked; `folder` is the migrations' path in the repository. See
+ * Returns GitHub workflow commands: one for each finding, one for each recorded statement that could not be tried, and
+ * one for everything else that was not checked. `folder` is the migrations' path in the repository. See
  * https://docs.github.com/actions/reference/workflow-commands-for-github-actions.
  */
 export function githubAnnotations(folder: string, { findings, unchecked, untried }: LintReport): string[] {
@@ -55,7 +55,7 @@ export function githubAnnotations(folder: string, { findings, unchecked, untried
   return [...found, ...open];
 }
 
-/** The same for what is wrong with the files, so that nothing could be linted; see `WrongMigrations`. */
+/** Returns annotations for invalid files, which prevent linting altogether. See `WrongMigrations`. */
 export function problemAnnotations(folder: string, problems: readonly string[]): string[] {
   return problems.map((problem) => {
     const {

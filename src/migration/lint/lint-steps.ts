@@ -1,6 +1,6 @@
 /**
- * Runs the statements of migrations one after the other on the shadow, and after each sends what the running
- * version sends: what it notices is a finding of that statement.
+ * Runs the migration statements one by one on the shadow, and replays the running version's statements after each. Any
+ * change in their behavior is a finding on that migration statement.
  */
 
 import { restoreSession, type SessionSettings } from '../connect.ts';
@@ -18,11 +18,11 @@ import { RunningVersion } from './running-version.ts';
 
 export interface LintedSteps {
   readonly findings: readonly Finding[];
-  /** The statement that failed and ended it. */
+  /** The statement that failed and stopped the lint. */
   readonly failure?: { readonly step: Step; readonly code: number; readonly message: string };
 }
 
-/** What is found of `steps`, in their order. Ends early where a statement fails that no file allows to. */
+/** Returns the findings for `steps`, in order. It stops at a failing statement, unless the file allows the failure. */
 export async function lintSteps(
   place: LintPlace,
   steps: readonly Step[],
@@ -66,7 +66,7 @@ export async function lintSteps(
   };
 }
 
-/** Those that the statements leave behind, each at the statement that made it unsafe. A contract file is no excuse. */
+/** Reports each table that is left unsafe, at the statement that made it so. Contract migrations are not exempt. */
 function unsafeTables({ topology }: LintPlace, steps: readonly ChangingStep[]): Finding[] {
   if (topology === undefined) return [];
   return newProblems(steps, topology)
@@ -76,7 +76,7 @@ function unsafeTables({ topology }: LintPlace, steps: readonly ChangingStep[]): 
     );
 }
 
-/** To fail, here where it is tried. */
+/** Returns whether the statement is allowed to fail on the shadow. */
 function isAllowed({ statement }: Step): boolean {
   return statement.allowances.some(({ rule }) => rule === 'fails');
 }
@@ -89,7 +89,7 @@ function order(steps: readonly Step[], { file, line }: Finding): number {
   return steps.findIndex((step) => step.file.file === file && step.statement.line === line);
 }
 
-/** A file begins with the settings of a new connection. */
+/** Each file starts with the settings of a new connection. */
 async function beginFile({ migrator, session }: LintPlace, { file }: Step): Promise<void> {
   await restoreSession(migrator, session);
   if (file.backfill) await chooseWholeTable(migrator, file.backfill);

@@ -1,13 +1,15 @@
-/** What to do instead of a change that costs much: by what in it costs so much, not by how much. Pure. */
+/** The advice for a costly table change. It depends on which part is costly, and not on how costly it is. Pure. */
 
 import { contractMark } from './advice.ts';
 
 export interface Costly {
-  /** What of the statement costs so much by itself, such as `MODIFY code BIGINT`; the whole of one that has no parts. */
+  /**
+   * The parts that are costly by themselves, such as `MODIFY code BIGINT`, or the whole statement if it has no parts.
+   */
   readonly parts: readonly string[];
-  /** The statements that do the same at less cost, if there are any. */
+  /** Separate statements that have the same result at a lower cost, if there are any. */
   readonly apart?: readonly string[];
-  /** Of the table, as the server writes it. */
+  /** The table's definition, as the server prints it. */
   readonly definition: string;
 }
 
@@ -51,7 +53,7 @@ function adviceFor(part: string, definition: string): string {
   return `${obstacle}: put the column into a table of its own with the same key, or ${quietHour}`;
 }
 
-/** Why a table takes no column at once, as far as that shows. */
+/** Explains why a column cannot be changed instantly in this table, as far as its definition shows. */
 function obstacleIn(definition: string): string {
   if (/^ {2}FULLTEXT KEY /m.test(definition)) return 'a table with a FULLTEXT index has to be copied for it';
   const isGenerated = / GENERATED ALWAYS AS .* VIRTUAL/.test(definition);

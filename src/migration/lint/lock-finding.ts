@@ -1,19 +1,19 @@
-/** What a change of a table costs, from the way in which the server makes it and the size of the live table. Pure. */
+/** Rates the cost of a table change, from the server's algorithm and the size of the live table. Pure. */
 
 import { megabyte, secondsToWrite, smallBytes, type TableSizes } from '../table-sizes.ts';
 import type { Found } from './finding.ts';
 import type { Trial } from './lock-trial.ts';
 
 export interface LockedTables {
-  /** Names of the tables that the statement alters, as they are after it. */
+  /** The tables that the statement alters, by their names after it. */
   readonly altered: readonly string[];
-  /** Of the live tables, under those names; none when no database is known. */
+  /** The sizes of the live tables under those names. They are absent without a live database. */
   readonly sizes?: TableSizes;
-  /** A schema change stops all writes of a Galera cluster; see live-settings.ts. */
+  /** Schema changes block all writes of a Galera cluster. See live-settings.ts. */
   readonly stopsCluster?: boolean;
 }
 
-/** What is to be said of it; nothing when it is instant, or when the table is small. */
+/** Returns the finding, or undefined if the change is instant or the table is small. */
 export function lockFinding(
   trial: Pick<Trial, 'algorithm' | 'blocksWrites'>,
   { altered, sizes, stopsCluster = false }: LockedTables,
@@ -34,7 +34,7 @@ export function lockFinding(
   };
 }
 
-/** The rule by which a way of making a change costs something; none when it is cheap. */
+/** Returns the rule that this algorithm violates, or undefined if it is cheap. */
 export function lockRule(
   trial: Pick<Trial, 'algorithm' | 'blocksWrites'>,
   stopsCluster: boolean,

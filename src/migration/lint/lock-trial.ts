@@ -1,8 +1,7 @@
 /**
- * Runs a statement of a migration on the shadow in the way that holds up the application least, and says
- * which way that was. The server is asked for the cheapest way first, by
- * `alter_algorithm` and by LOCK=NONE behind the statement, and refuses what it can't do before it does
- * anything. `alter-options.ts` has the statements for which that tells nothing.
+ * Runs a migration statement on the shadow with the least blocking algorithm, and reports which one that was. It tries
+ * the cheapest first, using `alter_algorithm` and LOCK=NONE, and the server refuses what it cannot do before changing
+ * anything. `alter-options.ts` covers the statements for which this does not work.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -21,28 +20,28 @@ import {
 } from './alter-options.ts';
 import { readTableNumbers, writtenAnew, type Followed, type TableNumbers } from './table-numbers.ts';
 
-/** `copy`: the table is written anew, row by row. `rebuild`: as copy, inside the engine. `nocopy`: only an index is made or less. */
+/** `copy` rewrites the table row by row. `rebuild` rewrites it inside the engine. `nocopy` at most builds an index. */
 export type Algorithm = 'instant' | 'nocopy' | 'rebuild' | 'copy';
 
 interface Way {
-  /** None for what changes no table's structure. */
+  /** Absent for a statement that changes no table's structure. */
   readonly algorithm?: Algorithm;
-  /** The application can't write meanwhile. */
+  /** The application cannot write to the table meanwhile. */
   readonly blocksWrites: boolean;
-  /** Why the statement failed; nothing of it is there. */
+  /** Why the statement failed. It has changed nothing. */
   readonly error?: { readonly code: number; readonly message: string };
 }
 
 export interface Trial extends Way {
-  /** Tables that were there before and have been written anew, by name. */
+  /** The names of the existing tables that were rewritten. */
   readonly anew: readonly string[];
   readonly tables: Followed;
 }
 
-/** The cheapest first. */
+/** The algorithms to try, cheapest first. */
 const ways = [
   { way: 'INSTANT', isOnline: true, algorithm: 'instant' },
-  // Behind partitions stands no LOCK.
+  // A partition clause cannot be followed by LOCK.
   { way: 'INSTANT', isOnline: false, algorithm: 'instant' },
   { way: 'NOCOPY', isOnline: true, algorithm: 'nocopy' },
   { way: 'NOCOPY', isOnline: false, algorithm: 'nocopy' },
@@ -61,7 +60,7 @@ const algorithmNotSupported = 1845;
 const lockNotSupported = 1846;
 const syntaxError = 1064;
 
-/** Runs the statement. Rejects when the connection is lost. */
+/** Runs the statement. It rejects only if the connection is lost. */
 export async function tryStatement(connection: Connection, sql: string): Promise<Trial> {
   const before = await readTableNumbers(connection);
   const keepsRows = altersTable(sql) || optimisesTable(sql);
@@ -99,7 +98,7 @@ async function tryWays(connection: Connection, sql: string, before: TableNumbers
   return found(() => ({ ...partitionWays[work ?? 'copies'], ...failed }));
 }
 
-/** A statement's own algorithm is the most that the server may do, except that COPY is always obeyed. */
+/** A statement's own algorithm is an upper bound on what the server does, except that COPY is always obeyed. */
 function waysFor(sql: string): readonly (typeof ways)[number][] {
   const own = ownOption(sql, 'ALGORITHM');
   if (own === 'COPY') return ways.filter(({ way }) => way === own);
@@ -107,21 +106,21 @@ function waysFor(sql: string): readonly (typeof ways)[number][] {
   return last === -1 ? ways : ways.slice(0, last + 1);
 }
 
-/** A statement that asks for a lock gets it, also where the server could do without. */
+/** A statement that requests a lock gets it, even if the server could do without. */
 function withOwnLock(sql: string, way: Way): Way {
   const isBrief = way.algorithm === 'instant' || (way.algorithm === 'nocopy' && onlyDrops(sql));
   if (isBrief) return { ...way, blocksWrites: false };
   return asksForLock(sql) ? { ...way, blocksWrites: true } : way;
 }
 
-/** OPTIMIZE TABLE takes no LOCK. It blocks writes where a rebuild does, as with a FULLTEXT index. */
+/** OPTIMIZE TABLE accepts no LOCK. It blocks writes whenever a rebuild does, as with a FULLTEXT index. */
 async function rebuildBlocks(connection: Connection, optimise: string): Promise<boolean> {
   const sql = `ALTER TABLE ${quoted(alteredTable(optimise) ?? '')} FORCE, LOCK=NONE`;
   const refused = await attempt(connection, { way: 'INPLACE', sql });
   return refused === algorithmNotSupported || refused === lockNotSupported;
 }
 
-/** @returns the number of the server's refusal */
+/** @returns the server's error number, or undefined on success */
 async function attempt(
   connection: Connection,
   { way, sql }: { way: string; sql: string },
@@ -146,7 +145,7 @@ async function failure(connection: Connection, sql: string): Promise<Pick<Way, '
   }
 }
 
-/** The server may ignore the setting: then a table of another number tells that it has been rebuilt. */
+/** The server may ignore the setting. A changed table id then shows that the table was rebuilt. */
 function judge(isAnew: boolean, { algorithm, isOnline }: { algorithm: Algorithm; isOnline: boolean }): Way {
   if (isAnew && (algorithm === 'instant' || algorithm === 'nocopy'))
     return { algorithm: isOnline ? 'rebuild' : 'copy', blocksWrites: !isOnline };

@@ -1,7 +1,7 @@
 /**
- * Rows for tables of the shadow that have none, so that recorded statements find something. They have the values
- * that recordings have: numbers from 1, texts of so many x, one day in 2020, and in every second row a day to come.
- * Rows with the same number belong together, as keys are numbers or texts most of the time.
+ * Generates synthetic rows for the shadow's empty tables, so that recorded statements find something. The values match
+ * those in recordings: numbers from 1, strings of x, one day in 2020, and a future day in every second row. Rows with
+ * the same number join with each other, since keys are mostly numbers or strings.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -9,19 +9,19 @@ import { refusalNumber } from '../../database/server-error.ts';
 import { journalTable, leaseTable, quoted } from '../own-tables.ts';
 import { membersOf } from '../record/schema-words.ts';
 
-/** A column that takes values. */
+/** A writable column. */
 export interface FillColumn {
   readonly name: string;
-  /** As the server names it, such as `varchar`. */
+  /** The server's type name, such as `varchar`. */
   readonly type: string;
-  /** With its lengths or members, such as `varchar(30)`. */
+  /** The type with its length or members, such as `varchar(30)`. */
   readonly wholeType: string;
-  /** How many characters or bytes it takes. */
+  /** The maximum number of characters or bytes. */
   readonly length: number | null;
   readonly isJson: boolean;
 }
 
-/** Lengths of the texts of a row; each row has one. */
+/** The string length for each row. */
 const textLengths = [8, 16, 4, 32, 2];
 
 /** @returns the tables that have been given rows */
@@ -71,7 +71,7 @@ async function fillableTables(
   return tables;
 }
 
-/** A row that the table does not take is left out: what its rules mean is not known. */
+/** A row that the table rejects is skipped, since the meaning of its constraints is unknown. */
 async function fill(connection: Connection, table: string, columns: readonly FillColumn[]): Promise<boolean> {
   const names = columns.map(({ name }) => quoted(name)).join(', ');
   let isFilled = false;
@@ -102,12 +102,12 @@ function madeUpRow(columns: readonly FillColumn[], number: number): Value[] {
   return columns.map((column) => madeUpValue(column, number));
 }
 
-/** The same but for the columns behind the first: who pays, say, may not be paid. Pure. */
+/** Like `madeUpRow`, but with a different value in each column, for constraints such as payer <> payee. Pure. */
 export function shiftedRow(columns: readonly FillColumn[], number: number): Value[] {
   return columns.map((column, index) => madeUpValue(column, ((number - 1 + index) % textLengths.length) + 1));
 }
 
-/** The value of a column in the row of that number, from 1; pure. */
+/** Returns a column's value in the row with this 1-based number. Pure. */
 export function madeUpValue(column: FillColumn, number: number): Value {
   const { type, wholeType, isJson } = column;
   if (isJson) return '{}';
@@ -121,11 +121,11 @@ export function madeUpValue(column: FillColumn, number: number): Value {
   return textOrNumber(column, number);
 }
 
-/** The day of recordings, and one to come for what has not ended yet. */
+/** The day that recordings use, and a future day for things that have not expired. */
 const days = ['2020-01-20', '2037-01-20'] as const;
 const withDay = new Set(['date', 'datetime', 'timestamp']);
 
-/** Of a key of such a type there is one row. */
+/** These types have one fixed value, so a table with such a key gets one row. */
 const fixedValues: Readonly<Record<string, string>> = {
   time: '03:14:08',
   year: '2020',

@@ -1,57 +1,57 @@
 /**
- * What a recorded statement does, and how it notices a change of the schema. Pure. Tolerated: further columns,
- * and another order of rows where none was asked for.
+ * Describes what a recorded statement does, and compares that before and after a schema change. Additional columns are
+ * tolerated, and so is a different row order without ORDER BY. Pure.
  */
 
 import { comparableEffect, describeEffects, type Effect, type Row } from './effect.ts';
 
-/** What a client makes of a column's values: values of different kinds are different to it. */
+/** How a client decodes a column's values. Values of different kinds are different to it. */
 export type ValueKind = 'integer' | 'decimal' | 'float' | 'text' | 'binary' | 'date' | 'datetime' | 'time';
 
 export interface ResultTable {
-  /** By name; of several of one name the last counts, as for most clients. */
+  /** The columns by name. If a name repeats, the last one wins, as in most clients. */
   readonly columns: ReadonlyMap<string, ValueKind>;
   readonly rows: readonly Row[];
 }
 
 export interface Done {
   readonly kind: 'done';
-  /** Codes of warnings and notes. */
+  /** The codes of the warnings and notes. */
   readonly warnings: readonly number[];
   readonly results: readonly ResultTable[];
-  /** Of a write: how many rows the server says it has changed. */
+  /** For a write, the server's affected-row count. */
   readonly affected?: number;
   readonly effect: Effect;
 }
 
 export interface Refused {
   readonly kind: 'refused';
-  /** The server's number of the error. */
+  /** The server's error number. */
   readonly code: number;
   readonly message: string;
 }
 
 export type Observation = Done | Refused;
 
-/** How a statement notices a change. */
+/** One way in which a statement's behavior has changed. */
 export interface Difference {
   readonly how: 'error' | 'rows' | 'effect' | 'warning';
   readonly code?: number;
   readonly detail: string;
-  /** It only reads more rows: all that it has read before are there as they were. */
+  /** The statement only returns more rows, and all earlier ones are unchanged. */
   readonly isMore?: boolean;
-  /** As many rows as before: in another order, or others where a LIMIT leaves the choice to the server. */
+  /** The row count is the same, but the order differs or a LIMIT selected other rows. */
   readonly isSameSize?: boolean;
 }
 
-/** What of a statement can't be compared, because it is never twice the same. */
+/** The parts of a statement's outcome that cannot be compared, because they differ on every run. */
 export interface Unstable {
   readonly columns: ReadonlySet<string>;
   readonly wholeResult: boolean;
   readonly wholeEffect: boolean;
 }
 
-/** What differs between two observations of one statement on the same schema. */
+/** Returns what differs between two runs of one statement on the same schema. */
 export function instability(one: Done, other: Done): Unstable {
   const columns = new Set<string>();
   const sizes = ({ results }: Done): string => JSON.stringify(results.map(({ rows }) => rows.length));
@@ -82,14 +82,14 @@ function addDifferent(columns: Set<string>, one: Row, other: Row): void {
 }
 
 export interface Compared {
-  /** Whether the statement asks for an order. */
+  /** Whether the statement has an ORDER BY. */
   readonly isOrdered: boolean;
   readonly unstable: Unstable;
-  /** Tables, and columns as `table.column`, that can still be looked at. */
+  /** The tables, and columns as `table.column`, that can still be read. */
   readonly readable: ReadonlySet<string>;
 }
 
-/** How the statement notices what lies between the two: by an error, or in each of the other ways that show something. */
+/** Compares two observations. It returns either the error, or one difference for each aspect that changed. */
 export function differences(compared: Compared, before: Done, after: Observation): Difference[] {
   if (after.kind === 'refused') return [{ how: 'error', code: after.code, detail: after.message }];
   return [
@@ -119,7 +119,7 @@ function resultDifference(compared: Compared, before: Done, after: Done): Differ
   ];
 }
 
-/** What has become of each column that is not as it was, by name. */
+/** Returns a description of each changed column, by name. */
 function changedColumns(was: ResultTable, is: ResultTable): Map<string, string> {
   const changed = new Map<string, string>();
   for (const [name, kind] of was.columns) {
@@ -131,7 +131,7 @@ function changedColumns(was: ResultTable, is: ResultTable): Map<string, string> 
   return changed;
 }
 
-/** In the columns that are still what they were. */
+/** Compares the rows, using only the unchanged columns. */
 function rowDifference(
   { isOrdered, unstable }: Compared,
   changed: ReadonlyMap<string, string>,
@@ -188,7 +188,7 @@ function warningDifferences(before: Done, after: Done): Difference[] {
   return [...further].map((code) => ({ how: 'warning', code, detail: `the server warns with ${code}` }));
 }
 
-/** What of it the running version knows: of later observations not the columns that only they have. */
+/** Removes the result columns that the running version does not know. */
 export function asKnown(known: Done, observed: Done): Done {
   const results = observed.results.map(({ columns, rows }, index) => {
     const names = known.results[index]?.columns;

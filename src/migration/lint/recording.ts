@@ -1,17 +1,17 @@
 /**
- * A recording: what the running version of an application sends to its database, without anybody's data.
- * A file of JSON lines, each one of
+ * A recording holds the statements that an application's running version sends, without any user data. It is a JSON
+ * Lines file with two kinds of line:
  *
  *     {"statement": "SELECT name FROM members WHERE id = ?", "parameters": [{"type": "bigint", "value": 1}]}
  *     {"rows": "members", "columns": ["id", "name"], "values": [[1, "Anna"]]}
  *
- * Values are made up; rows are there for the statements to find something. Empty lines are left alone.
+ * The values are synthetic. The rows give the statements something to find. Empty lines are ignored.
  */
 
 import { z } from 'zod';
 import { UserError } from '../../base/errors.ts';
 
-/** Where a recording lies in the folder of the migrations. */
+/** The recording's file name in the migrations folder. */
 export const recordingName = 'recording.jsonl';
 
 const parameterTypes = [
@@ -31,16 +31,18 @@ const parameterTypes = [
 
 const parameter = z.strictObject({
   type: z.enum(parameterTypes),
-  /** Numbers too large or too exact for JSON, and times, as texts; a blob in hex; null of an unknown type. */
+  /**
+   * Times, and numbers too large or precise for JSON, are strings. A blob is hex, and a value of unknown type is null.
+   */
   value: z.union([z.string(), z.number()]).nullable(),
 });
 
 const recordedStatement = z.strictObject({
   statement: z.string().min(1),
   parameters: z.array(parameter).default([]),
-  /** What people call it; without it its text stands for it. */
+  /** A display name. The default is the statement's text. */
   name: z.string().min(1).optional(),
-  /** Who was seen to send it: services, or accounts of the database. */
+  /** The services or database accounts that were seen to send it. */
   seen: z.array(z.string().min(1)).optional(),
 });
 
@@ -61,11 +63,14 @@ export type RecordedRows = z.infer<typeof recordedRows>;
 
 export interface Recording {
   readonly statements: readonly RecordedStatement[];
-  /** In the order in which they are to be inserted. */
+  /** The rows, in insertion order. */
   readonly rows: readonly RecordedRows[];
 }
 
-/** Parses the text of a recording; `file` is for messages. Throws `UserError` with every line that is wrong. */
+/**
+ * Parses a recording. `file` is used in messages.
+ * @throws UserError that lists every invalid line
+ */
 export function parseRecording(file: string, text: string): Recording {
   const statements: RecordedStatement[] = [];
   const rows: RecordedRows[] = [];
@@ -81,7 +86,7 @@ export function parseRecording(file: string, text: string): Recording {
   return { statements, rows };
 }
 
-/** What a line says, or what is wrong with it. */
+/** Returns the line's content, or an error message. */
 function parseLine(line: string): RecordedStatement | RecordedRows | string {
   let value: unknown;
   try {
@@ -94,7 +99,7 @@ function parseLine(line: string): RecordedStatement | RecordedRows | string {
   return result.success ? result.data : z.prettifyError(result.error).replaceAll('\n', ' ');
 }
 
-/** The recording as a file has it: statements in an order that is always the same, then rows. */
+/** Serializes a recording: the statements in a stable order, and then the rows. */
 export function recordingText({ statements, rows }: Recording): string {
   const lines = statements.map(({ name, statement, parameters, seen }) =>
     JSON.stringify({ ...(name === undefined ? {} : { name }), statement, parameters, seen }),
@@ -102,7 +107,7 @@ export function recordingText({ statements, rows }: Recording): string {
   return [...lines.toSorted(), ...rows.map((row) => JSON.stringify(row))].map((line) => `${line}\n`).join('');
 }
 
-/** Both together, each statement once; who has sent it is told of both. */
+/** Merges two recordings. Each statement appears once, with the senders from both. */
 export function mergedRecordings(one: Recording, other: Recording): Recording {
   const statements = new Map<string, RecordedStatement>();
   for (const recorded of [...one.statements, ...other.statements]) {
@@ -116,7 +121,7 @@ export function mergedRecordings(one: Recording, other: Recording): Recording {
 
 const mostShown = 100;
 
-/** What people know the statement by. */
+/** Returns the statement's display name. */
 export function nameOf({ name, statement }: RecordedStatement): string {
   if (name !== undefined) return name;
   const line = statement.replaceAll(/\s+/g, ' ').trim();

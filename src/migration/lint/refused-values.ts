@@ -1,4 +1,4 @@
-/** Finds values that the running version may send and that worked before a change of the schema. */
+/** Finds values that the running version may send, and that worked before a schema change but no longer do. */
 
 import type { Step } from '../shadow/rehearsal.ts';
 import type { Circumstances } from './circumstances.ts';
@@ -10,12 +10,12 @@ import { tryVariations, type Tried } from './try-variations.ts';
 
 export interface RefusedRequest {
   readonly standings: readonly Standing[];
-  /** Statements that have been reported for this step. */
+  /** The statements that have already been reported for this step. */
   readonly deviating: ReadonlySet<RecordedStatement>;
   readonly circumstances: Circumstances;
 }
 
-/** Other values than the recorded ones, for what is not refused with those. */
+/** Tries value variations on the statements that still work with their recorded values. */
 export async function refusedValues(
   { application, signal }: ReplayPlace,
   step: Step,
@@ -31,7 +31,7 @@ export async function refusedValues(
       sent,
       tried.map(({ variation }) => variation),
     );
-    // What is refused from here on can't be refused later.
+    // A variation that is refused here is dropped, so that it is not reported again.
     standing.tried = again.filter(({ isRefused }) => !isRefused);
     for (const { was, is } of changedOutcomes(tried, again)) {
       if (!is.isRefused && deviating.has(known.recorded)) continue;
@@ -56,7 +56,7 @@ interface Changed {
 
 const mostShown = 3;
 
-/** One for each refusal, and one for all that only do something else. Pure. */
+/** Returns one example of each distinct error, and one for all other changed outcomes. Pure. */
 export function changedOutcomes(before: readonly Tried[], after: readonly Tried[]): Changed[] {
   const found = new Map<string | undefined, Changed>();
   for (const [index, is] of after.entries()) {

@@ -1,4 +1,4 @@
-/** Sends everything that was recorded again after a statement of a migration. */
+/** Replays all recorded statements after one migration statement. */
 
 import type { Connection } from 'mysql2/promise';
 import { effectOf, type KnownTable, type TableRows } from './effect.ts';
@@ -25,18 +25,18 @@ export interface ReplayRequest extends Omit<Moment, 'readable' | 'rows'> {
 export interface SeenRows {
   readonly tables: readonly KnownTable[];
   readonly rows: TableRows;
-  /** Names of those whose rows are made up. */
+  /** The names of the tables with synthetic rows. */
   readonly madeUp: readonly string[];
 }
 
 export interface Replayed {
   /** What broke at this step. */
   readonly broken: readonly Broken[];
-  /** The rows after it. */
+  /** The rows after this step. */
   readonly rows: TableRows;
 }
 
-/** Sends everything once. */
+/** Replays each statement once. */
 export async function replayAll(
   { application, database, signal }: ReplayPlace,
   { standings, seen, ...moment }: ReplayRequest,
@@ -61,8 +61,8 @@ export async function replayAll(
 }
 
 /**
- * A migration may add a row that has what is made up here for one of the application: then room is made for that. Who gives
- * a statement a name has written its values by hand, and means them.
+ * Replays one statement. A migration may insert a row that collides with a synthetic value, and then the table is
+ * emptied first. A statement with a name has hand-written values, so its collisions are real.
  */
 async function sendAgain(place: Replay, standing: Standing, isData: boolean): Promise<Observation> {
   const { known, sent, refusal } = standing;

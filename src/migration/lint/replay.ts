@@ -1,7 +1,6 @@
 /**
- * Sends recorded statements to a database, each in a transaction that is rolled back, and writes down what
- * they do. The connection must take several statements at once and is left as it was; the time stands still
- * for it.
+ * Runs recorded statements, each in a transaction that is rolled back, and records what they do. The connection must
+ * allow multiple statements and have a frozen clock. It is left as it was.
  */
 
 import type { Connection, FieldPacket, RowDataPacket } from 'mysql2/promise';
@@ -15,18 +14,18 @@ import { preparationOf, rowsBefore, type SentStatement } from './sent-statement.
 
 export interface Replay {
   readonly connection: Connection;
-  /** What writes are seen by. */
+  /** The tables in which writes are observed. */
   readonly tables: readonly KnownTable[];
   /** The rows before each statement. */
   readonly rows: TableRows;
 }
 
-/** Gets ready to replay on what is in the database now. */
+/** Prepares a replay on the database's current contents. */
 export async function beginReplay(connection: Connection, tables: readonly KnownTable[]): Promise<Replay> {
   return { connection, tables, rows: await readRows(connection, tables) };
 }
 
-/** What one statement does. Rejects when the connection is lost. */
+/** Runs one statement. It rejects only if the connection is lost. */
 export async function replay(place: Replay, recorded: SentStatement): Promise<Observation> {
   const { connection, tables } = place;
   const first = ['START TRANSACTION', ...preparationOf(recorded)];
@@ -52,7 +51,7 @@ export async function replay(place: Replay, recorded: SentStatement): Promise<Ob
   }
 }
 
-/** The number of no error of the server: what the statement does can't be taken back. */
+/** A pseudo error number for a statement that ends its transaction, and so cannot be rolled back. */
 export const endsTransaction = 0;
 const commits = {
   kind: 'refused',
@@ -60,7 +59,7 @@ const commits = {
   message: 'it ends its transaction by itself',
 } as const;
 
-/** Sets behind those of the statement itself: warnings, the transaction, the tables, the end. */
+/** The number of extra result sets besides the tables: the warnings, the transaction state and the ROLLBACK. */
 const ownSets = 3;
 
 function observationOf(
@@ -95,7 +94,7 @@ function columnsOf(fields: readonly FieldPacket[]): Map<string, ValueKind> {
 
 const binaryCharset = 63;
 
-/** By the numbers of the protocol: https://mariadb.com/kb/en/result-set-packets/#field-types */
+/** The value kinds by protocol type number: https://mariadb.com/kb/en/result-set-packets/#field-types */
 const kinds = new Map<number, ValueKind>([
   ...[1, 2, 3, 8, 9, 13].map((type) => [type, 'integer'] as const),
   ...[0, 246].map((type) => [type, 'decimal'] as const),

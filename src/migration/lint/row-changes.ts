@@ -1,19 +1,19 @@
-/** What of a changed set of rows nobody minds, although a statement shows it. Pure. */
+/** Classifies data changes that are harmless although a recorded statement shows them. Pure. */
 
 import type { Effect } from './effect.ts';
 
 export interface RowChanges {
-  /** Rows were added, and all others left as they were: counts and sums go with them. */
+  /** Rows were only inserted, so counts and sums are expected to change. */
   readonly isAdding: boolean;
-  /** Rows were taken away, and all others left as they were: who would delete them finds fewer. */
+  /** Rows were only deleted, so a DELETE is expected to find fewer. */
   readonly isRemoving: boolean;
-  /** All of them are made up: whether real ones are like them is not known. */
+  /** All changed rows are synthetic, so it is unknown whether real rows would be affected. */
   readonly isMadeUp: boolean;
 }
 
 export const noRowChanges: RowChanges = { isAdding: false, isRemoving: false, isMadeUp: false };
 
-/** `madeUp`: the tables whose rows are. */
+/** @param madeUp the tables with synthetic rows */
 export function rowChangesOf(effect: Effect, madeUp: readonly string[]): RowChanges {
   if (effect.length === 0) return noRowChanges;
   return {
@@ -23,7 +23,7 @@ export function rowChangesOf(effect: Effect, madeUp: readonly string[]): RowChan
   };
 }
 
-/** Whether a statement that had this effect may read and write other rows after it. */
+/** Returns whether a statement that had the effect `before` may now read and write different rows. */
 export function isExcused({ isAdding, isRemoving }: RowChanges, before: Effect): boolean {
   const onlyDeletes = before.length > 0 && before.every(({ action }) => action === 'delete');
   return isAdding || (isRemoving && onlyDeletes);

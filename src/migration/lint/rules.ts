@@ -1,4 +1,4 @@
-/** What `migrate lint` looks for: the names of its rules. Pure. */
+/** The rules of `migrate lint`. Pure. */
 
 import { WrongMigrations } from '../migration-failure.ts';
 import type { MigrationSet } from '../migration-set.ts';
@@ -27,7 +27,7 @@ export const rules = {
 
 export type Rule = keyof typeof rules;
 
-/** Throws `UserError` with every allowance of the set that names no rule. */
+/** @throws UserError that lists every `allow` directive with an unknown rule */
 export function requireKnownRules({ files }: MigrationSet): void {
   const unknown = files.flatMap(({ file, statements }) =>
     statements.flatMap(({ line, allowances }) =>

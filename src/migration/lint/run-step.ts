@@ -1,4 +1,4 @@
-/** Runs a statement of a migration on the shadow, and finds what it holds up and which numbers it gives again. */
+/** Runs one migration statement on the shadow, and finds what it blocks and which sequences it restarts. */
 
 import { alteredTable } from '../altered-table.ts';
 import { readSchema, type Schema } from '../fingerprint.ts';
@@ -16,17 +16,17 @@ import { tryStatement, type Trial } from './lock-trial.ts';
 import { readSequences, restarted } from './sequences.ts';
 import { followSizes } from './table-numbers.ts';
 
-/** What is known of the tables at some point of a migration. */
+/** The schema and table sizes at one point of a migration. */
 export interface Known {
   readonly schema: Schema;
-  /** Of the live tables, under the names that they have by then; none when no database is known. */
+  /** The sizes of the live tables, under their names at that point. They are undefined without a live database. */
   readonly sizes: TableSizes | undefined;
 }
 
 export interface RunStep extends Known {
   readonly changed: SchemaChange;
   readonly found: readonly Found[];
-  /** Why it failed: then nothing has changed. */
+  /** Why the statement failed. It has changed nothing. */
   readonly error?: NonNullable<Trial['error']>;
 }
 
@@ -57,7 +57,7 @@ interface Cost {
   readonly sizes: TableSizes | undefined;
 }
 
-/** What the change of a table costs, with what to do instead. */
+/** Returns the finding for a costly table change, with advice. */
 async function lockCost(
   place: LintPlace,
   { statement: { sql } }: Step,
@@ -79,7 +79,7 @@ async function lockCost(
   return [{ ...found, rewrite: lockAdvice(costly) }];
 }
 
-/** What the application can't write to while the statement runs, to be asked before it does. */
+/** Returns the finding for rows that the statement would lock. Call it before the statement runs. */
 async function lockedFinding(
   { migrator, locked }: LintPlace,
   { file, statement }: Step,
@@ -97,7 +97,7 @@ async function lockedFinding(
   return [{ rule: 'locks-rows', severity: 'error', message }];
 }
 
-/** Names of the tables that are there after the change and were before it. */
+/** Returns the names of the changed tables that exist after the change. */
 function changedTables(changed: SchemaChange): string[] {
   return changed.flatMap(({ object, expected }) =>
     object.startsWith('table ') && expected !== undefined ? [object.slice('table '.length)] : [],

@@ -1,6 +1,6 @@
 /**
- * The version that runs while files are applied, and what it notices of each statement: by what was recorded of it, or,
- * where that can't be tried, by the names that are gone.
+ * Models the application version that runs while migrations are applied. It finds how each statement affects that
+ * version by replaying the recording, or, where that is impossible, from the names that are removed.
  */
 
 import type { Schema } from '../fingerprint.ts';
@@ -18,17 +18,17 @@ import { replayAll, type ReplayPlace } from './replay-all.ts';
 import { standingOf, type Broken, type Standing } from './standing.ts';
 import { lostFindings, lostNames, namedUses, requiredColumns, type Lost } from './unrecorded.ts';
 
-/** What a statement of a migration has done to the schema. */
+/** A migration statement's effect on the schema. */
 export interface Changed {
   readonly changed: SchemaChange;
-  /** What it is after it. */
+  /** The schema after the statement. */
   readonly schema: Schema;
 }
 
 export interface VersionPlace extends ReplayPlace {
-  /** Whether the server refuses a row without a value that it needs. */
+  /** Whether the server rejects a row that lacks a required value. */
   readonly isStrict: boolean;
-  /** Tables whose rows are made up. */
+  /** The tables with synthetic rows. */
   readonly madeUp?: readonly string[];
 }
 
@@ -38,13 +38,13 @@ export class RunningVersion {
   readonly #standings: readonly Standing[];
   readonly #isRecorded: boolean;
   #known: Schema;
-  /** Of the tables of the baseline, as they are now. */
+  /** The current rows of the baseline's tables. */
   #rows: TableRows;
   readonly #broken: Broken[] = [];
   readonly #lost: Lost[] = [];
   readonly #circumstances = new Map<Step, Circumstances>();
 
-  /** `known` is the schema that it works on. */
+  /** @param known the schema that the running version was written for */
   constructor(place: VersionPlace, baseline: Baseline, known: Schema) {
     this.#place = place;
     this.#baseline = baseline;
@@ -54,12 +54,15 @@ export class RunningVersion {
     this.#rows = baseline.rows;
   }
 
-  /** From here on a version runs that knows this schema. */
+  /** Assumes that the running version knows this schema from now on. */
   replace(known: Schema): void {
     this.#known = known;
   }
 
-  /** To be called after each statement of a migration. @returns what is certain by now */
+  /**
+   * Call it after each migration statement.
+   * @returns the findings that are already certain
+   */
   async after(step: Step, change: Changed): Promise<Finding[]> {
     const names = lostNames({ known: this.#known, changed: change.changed });
     this.#circumstances.set(step, circumstancesOf(change.changed, names));
@@ -70,7 +73,7 @@ export class RunningVersion {
     return found;
   }
 
-  /** What shows only when all statements have run. */
+  /** Returns the findings that are known only after all statements have run. */
   findings(end: Schema): Finding[] {
     if (!this.#isRecorded) return lostFindings(this.#lost, end);
     return brokenFindings([...this.#broken, ...namedUses(this.#lost, end)], this.#circumstances);
@@ -94,7 +97,7 @@ export class RunningVersion {
     return refusedValues(this.#place, step, { standings: concerned, deviating, circumstances });
   }
 
-  /** Statements that tell nothing when they are sent: they are refused in any case. */
+  /** Returns the statements whose replay shows nothing, because they already fail. */
   #unheard(): RecordedStatement[] {
     const refused = this.#standings.filter(({ refusal }) => refusal !== undefined);
     return [...refused.map(({ known }) => known), ...this.#baseline.untried].map(({ recorded }) => recorded);
@@ -105,7 +108,7 @@ export class RunningVersion {
   }
 
   #requiredColumns(step: Step, { changed, schema }: Changed): Finding[] {
-    // Otherwise the server makes a value up.
+    // Outside strict mode the server supplies an implicit default.
     if (!this.#place.isStrict) return [];
     const columns = requiredColumns({ known: this.#known, changed }, schema);
     if (columns.length === 0 || step.file.phase === 'contract') return [];

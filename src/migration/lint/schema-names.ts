@@ -1,30 +1,30 @@
-/** Which names a schema has for those who use it, and which of them a change takes away. Pure. */
+/** Lists the names that a schema exposes to applications, and finds those that a change removes. Pure. */
 
 import type { Schema } from '../fingerprint.ts';
 import { tokenAt } from '../lexer.ts';
 
-/** The columns of a table or view by name, in small letters, each with its definition. */
+/** The column definitions of a table or view, by lower-case name. */
 type Columns = ReadonlyMap<string, string>;
 
 interface Named {
-  /** As the server calls it, such as `table` or `procedure`. */
+  /** The server's name for the kind, such as `table` or `procedure`. */
   readonly kind: string;
   readonly name: string;
   readonly definition: string;
   readonly columns: Columns;
 }
 
-/** By kind and name; tables and views are of one kind, as one may take the place of the other. */
+/** The objects by kind and name. Tables and views share one kind, since either can replace the other. */
 export type SchemaNames = ReadonlyMap<string, Named>;
 
-/** A name that is not there any more. */
+/** A name that has been removed. */
 export interface GoneName {
   readonly kind: string;
-  /** Of the table, view, sequence or routine. */
+  /** The name of the table, view, sequence or routine. */
   readonly name: string;
-  /** Only this column of it is gone. */
+  /** Set if only this column was removed. */
   readonly column?: string;
-  /** What it seems to be called now. */
+  /** The new name, if it appears to have been renamed. */
   readonly successor?: string;
 }
 
@@ -41,7 +41,7 @@ export function schemaNames(schema: Schema): SchemaNames {
   return names;
 }
 
-/** A table has a line for each column. */
+/** A table definition has one line for each column. */
 const tableColumn = /^ {2}`((?:[^`]|``)+)` (.*?),?$/gm;
 
 function columnsOf(kind: string, definition: string): Columns {
@@ -52,7 +52,7 @@ function columnsOf(kind: string, definition: string): Columns {
   );
 }
 
-/** As the server writes a view, each of its columns stands behind an AS, outside of parentheses and before the first FROM. */
+/** In the server's form of a view, each column name follows an AS, outside parentheses and before the first FROM. */
 function viewColumns(definition: string): string[] {
   const names: string[] = [];
   let depth = 0;
@@ -76,12 +76,12 @@ function* tokensOf(sql: string): Generator<string> {
   }
 }
 
-/** Of a name in quotes. */
+/** Unquotes a name and converts it to lower case. */
 function smallName(text: string): string {
   return text.slice(1, -1).replaceAll('``', '`').toLowerCase();
 }
 
-/** What is there `before` and not `after`. */
+/** Returns the names that exist `before` but not `after`. */
 export function goneNames(before: SchemaNames, after: SchemaNames): GoneName[] {
   return [...before].flatMap(([key, was]): GoneName[] => {
     const { kind, name } = was;
@@ -97,7 +97,7 @@ export function goneNames(before: SchemaNames, after: SchemaNames): GoneName[] {
   });
 }
 
-/** Something new that is defined alike, but for its name. */
+/** Looks for a new table with the same definition under another name. */
 function successorOf(
   { kind, name, definition }: Named,
   { before, after }: { readonly before: SchemaNames; readonly after: SchemaNames },
@@ -120,13 +120,16 @@ export function describeGone({ kind, name, column, successor }: GoneName): strin
   return successor === undefined ? `${what} is gone` : `${what} is called ${successor} now`;
 }
 
-/** The names and words of a statement, in small letters. */
+/** Returns a statement's names and keywords in lower case. */
 export function wordsOf(sql: string): ReadonlySet<string> {
   const texts = [...tokensOf(sql)].filter((text) => !/^['"]/.test(text));
   return new Set(texts.map((text) => (text.startsWith('`') ? smallName(text) : text.toLowerCase())));
 }
 
-/** Whether a statement of these words uses the name: not where another table that it names has a column of that name. */
+/**
+ * Returns whether a statement with these words uses the name. A column does not count if another table in the statement
+ * has one of that name.
+ */
 export function isNamed(
   { name, column }: GoneName,
   { words, present }: { readonly words: ReadonlySet<string>; readonly present: SchemaNames },

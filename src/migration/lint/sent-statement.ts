@@ -1,7 +1,7 @@
 /**
- * A recorded statement as it is sent to the shadow, with what goes before it in the same transaction. A row may collide with
- * those of the shadow whatever values it has (each row that it could refer to has one already, say), and one that is to be
- * deleted may be referred to: then the rows in its way are taken away first.
+ * A recorded statement together with the preparation that precedes it in the same transaction. An INSERT may collide
+ * with the shadow's rows whatever its values are, and a row to be deleted may be referenced. In those cases the
+ * conflicting rows are deleted first.
  */
 
 import { quoted } from '../own-tables.ts';
@@ -11,24 +11,24 @@ import type { RecordedStatement } from './recording.ts';
 import { wordsOf } from './schema-names.ts';
 
 export interface SentStatement extends RecordedStatement {
-  /** Tables whose rows are taken away before it. */
+  /** The tables that are emptied first. */
   readonly emptied?: readonly string[];
 }
 
-/** The SQL that goes before it. */
+/** Returns the SQL that precedes the statement. */
 export function preparationOf({ emptied = [], statement }: SentStatement): string[] {
-  // Numbers that the server gives go on with every try; rows with the number 1 are there.
+  // Auto-increment values advance with every attempt, but rows with the id 1 exist.
   const lastId = /\blast_insert_id\b/i.test(statement) ? ['SET last_insert_id = 1'] : [];
   return [...emptied.map(emptying), ...lastId];
 }
 
-/** It does nothing where the table is gone, since the statement then says so itself. */
+/** Empties a table. A missing table is ignored, since the statement itself will report it. */
 function emptying(table: string): string {
   const empty = `SET STATEMENT foreign_key_checks = 0 FOR DELETE FROM ${quoted(table)}`;
   return `BEGIN NOT ATOMIC DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; ${empty}; END`;
 }
 
-/** The rows that are there when the statement itself runs. Pure. */
+/** Returns the rows that exist when the statement itself runs. Pure. */
 export function rowsBefore(
   { emptied = [] }: SentStatement,
   { tables, rows }: { readonly tables: readonly KnownTable[]; readonly rows: TableRows },
@@ -36,13 +36,13 @@ export function rowsBefore(
   return rows.map((present, index) => (emptied.includes(tables[index]?.name ?? '') ? [] : present));
 }
 
-/** The same with room made in each table that it names. Pure. */
+/** Returns one variant for each table that the statement names, with that table emptied. Pure. */
 export function withRoom(sent: RecordedStatement, tables: readonly KnownTable[]): SentStatement[] {
   const words = wordsOf(sent.statement);
   return tables.flatMap(({ name }) => (words.has(name.toLowerCase()) ? [{ ...sent, emptied: [name] }] : []));
 }
 
-/** The same without the rows that refer to those which it is to delete or change, as the server names them. Pure. */
+/** Returns the variant that also empties the referencing table from the server's foreign key error. Pure. */
 export function withoutReferrers(
   sent: SentStatement,
   { code, about }: Complaint,
@@ -50,7 +50,7 @@ export function withoutReferrers(
 ): SentStatement | undefined {
   if (code !== rowIsReferred) return undefined;
   const { emptied = [] } = sent;
-  // The table that refers is named first.
+  // The error names the referencing table first.
   const named = about.split(' ').map((name) => name.replaceAll('`', ''));
   const table = named.find((name) => tables.some((one) => one.name === name));
   return table === undefined || emptied.includes(table)

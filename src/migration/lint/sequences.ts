@@ -1,4 +1,4 @@
-/** Where the sequences of a database stand: replayed statements take numbers, which no rollback gives back. */
+/** Reads the positions of a database's sequences. Replayed statements consume values, which no rollback returns. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { Schema } from '../fingerprint.ts';
@@ -9,10 +9,10 @@ export interface SequenceState {
   readonly increment: bigint;
 }
 
-/** By name. */
+/** The states by sequence name. */
 export type SequenceStates = ReadonlyMap<string, SequenceState>;
 
-/** Of those that a schema has. */
+/** Reads the state of each sequence in the schema. */
 export async function readSequences(connection: Connection, schema: Schema): Promise<SequenceStates> {
   const names = [...schema.keys()].flatMap((object) => /^sequence (.*)$/s.exec(object)?.[1] ?? []);
   const states = new Map<string, SequenceState>();
@@ -26,7 +26,7 @@ export async function readSequences(connection: Connection, schema: Schema): Pro
   return states;
 }
 
-/** Sequences that go on from where they have been already. Pure. */
+/** Returns the sequences that have moved backwards. Pure. */
 export function restarted(before: SequenceStates, after: SequenceStates): string[] {
   return [...before].flatMap(([name, was]) => {
     const is = after.get(name);

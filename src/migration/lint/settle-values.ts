@@ -1,7 +1,7 @@
 /**
- * Values with which a recorded statement tells something before a migration, where those of the recording don't:
- * made-up ones may be there already, find nothing or mean nothing to the schema, and of some not even the type was
- * seen. Tried are likely ones, and those that are in the tables of the shadow.
+ * Finds parameter values with which a recorded statement does something observable before a migration. The recorded
+ * values are synthetic, so they may collide, match no row or violate the schema, and some have no known type. This
+ * tries likely values and values from the shadow's tables.
  */
 
 import { complaintOf, isAboutRows } from './complaint.ts';
@@ -16,8 +16,8 @@ import { tryVariations } from './try-variations.ts';
 import { variations } from './variation.ts';
 
 /**
- * The statement with the first values that find or change rows, or else with the first that the server takes
- * without a warning; as it was sent where that is no worse.
+ * Returns the statement with the first values that find or change rows, or else the first that the server accepts
+ * without a warning. It keeps the recorded values if they are no worse.
  */
 export async function settleValues(
   place: Replay,
@@ -44,7 +44,7 @@ async function otherwiseSent(
   return telling ?? (first ? { ...sent, parameters: [...first] } : sent);
 }
 
-/** Values that the server takes. */
+/** Returns values that the server accepts. */
 async function usableValues(place: Replay, sent: RecordedStatement): Promise<(readonly Parameter[])[]> {
   const alone = await accepted(place, sent, allOthers(sent.parameters));
   const taken = alone.length > 0 ? alone : await acceptedTogether(place, sent);
@@ -52,12 +52,12 @@ async function usableValues(place: Replay, sent: RecordedStatement): Promise<(re
   return first ? [...taken, ...presentParameters(first, place.rows)] : [];
 }
 
-/** First what is as usual as the recorded values: what a migration may forbid is no good stand-in for them. */
+/** Ordinary values come first, because an extreme value that a migration may forbid is a poor substitute. */
 function allOthers(parameters: readonly Parameter[]): (readonly Parameter[])[] {
   return [...similarParameters(parameters), ...otherParameters(parameters)];
 }
 
-/** Several values changed, where one is not enough. */
+/** Changes several values, for when changing one is not enough. */
 async function acceptedTogether(
   { connection, rows }: Replay,
   sent: RecordedStatement,
@@ -76,7 +76,7 @@ async function acceptedTogether(
   return found ? [found] : [];
 }
 
-/** For a row that collides whatever it has, or that others refer to. */
+/** Empties tables for a row that collides whatever its values are, or that other rows reference. */
 async function withRoomMade(
   place: Replay,
   sent: RecordedStatement,
@@ -102,7 +102,7 @@ function isUnseen({ type, value }: Parameter): boolean {
   return type === 'unknown' && value === null;
 }
 
-/** Whether it finds or changes anything. */
+/** Returns whether the statement found or changed any row. */
 function isTelling({ affected = 0, effect, results }: Extract<Observation, { kind: 'done' }>): boolean {
   return affected > 0 || effect.length > 0 || results.some(({ rows }) => rows.length > 0);
 }
@@ -127,7 +127,7 @@ async function firstTelling(
 ): Promise<RecordedStatement | undefined> {
   for (const parameters of candidates.slice(0, mostCandidates)) {
     const candidate = { ...recorded, parameters: [...parameters] };
-    // What it leaves behind in tables is told by the count of changed rows.
+    // The tables are not read here, because the affected-row count is enough.
     const observed = await replay({ ...place, tables: [], rows: [] }, candidate);
     if (observed.kind === 'done' && observed.warnings.length === 0 && isTelling(observed)) return candidate;
   }
@@ -136,7 +136,7 @@ async function firstTelling(
 
 const mostCandidates = 200;
 
-/** The same with one value at a time that is in the tables, a number for a number, a text for a text; pure. */
+/** Returns variants that each replace one parameter with a value of the same kind from the tables. Pure. */
 export function presentParameters(
   parameters: readonly Parameter[],
   rows: TableRows,
@@ -162,21 +162,21 @@ function valuesFor(
   return type === 'varchar' || type === 'text' ? texts.slice(0, mostTexts) : [];
 }
 
-/** What else might be sent; pure. */
+/** Returns other plausible parameter lists. Pure. */
 export function otherParameters(parameters: readonly Parameter[]): (readonly Parameter[])[] {
   const guessed = guesses(parameters);
   if (guessed.length > 1) return guessed;
   return variations(parameters).flatMap((variation) => (variation.length === 1 ? variation : []));
 }
 
-/** Taken by almost every type, the likelier first. A text in digits is a number too, where it has to be. */
+/** Values that almost every type accepts, the most likely first. A string of digits also works as a number. */
 const likely: readonly Parameter[] = [
   { type: 'unknown', value: '1' },
   { type: 'unknown', value: '2' },
   { type: 'int', value: 1 },
   { type: 'unknown', value: '2020-01-20' },
 ];
-/** With more unknown values than this only one at a time is guessed otherwise than the rest. */
+/** With more unknown parameters than this, only one at a time gets a different guess from the rest. */
 const mostTogether = 4;
 
 function guesses(parameters: readonly Parameter[]): (readonly Parameter[])[] {

@@ -1,4 +1,4 @@
-/** Makes the schema and the rows that are on the shadow before the pending statements. */
+/** Builds the schema and rows that the shadow has before the pending statements. */
 
 import type { Connection } from 'mysql2/promise';
 import { OperationError, UserError } from '../../base/errors.ts';
@@ -15,7 +15,10 @@ import type { Connections } from './lint-place.ts';
 import type { RecordedRows } from './recording.ts';
 import type { Situation } from './situation.ts';
 
-/** The schema before the pending statements. @returns what is not as it should be, in sentences */
+/**
+ * Builds the schema before the pending statements.
+ * @returns messages about what could not be reproduced
+ */
 export async function makeSchema(
   { migrator, application }: Connections,
   situation: Situation,
@@ -54,7 +57,10 @@ function allSql({ applied, pending, schema }: Situation): string[] {
   return [...copied, ...[...applied, ...pending].map(({ statement }) => statement.sql)];
 }
 
-/** @returns which statement does not run, and why */
+/**
+ * Runs the applied statements.
+ * @returns a message about the first one that fails
+ */
 async function runHistory(
   migrator: Connection,
   applied: readonly Step[],
@@ -74,7 +80,10 @@ async function runHistory(
   return undefined;
 }
 
-/** Rows may come in any order. Throws `UserError` for those that the schema does not take. */
+/**
+ * Inserts the recorded rows, which may be in any order.
+ * @throws UserError for rows that do not fit the schema
+ */
 export async function insertRows(application: Connection, recorded: readonly RecordedRows[]): Promise<void> {
   await application.query('SET SESSION foreign_key_checks = 0');
   for (const { rows: table, columns, values } of recorded) {

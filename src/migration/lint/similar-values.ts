@@ -1,15 +1,15 @@
-/** Values like the recorded ones, for rows that are not there yet: nothing about them is unusual. Pure. */
+/** Generates ordinary values that resemble the recorded ones but do not collide with existing rows. Pure. */
 
 import type { Parameter } from './recording.ts';
 
-/** The same with one value at a time replaced. */
+/** Returns variants that each replace one value. */
 export function similarParameters(parameters: readonly Parameter[]): (readonly Parameter[])[] {
   return parameters.flatMap((parameter, at) =>
     similarValues(parameter).map((value) => parameters.with(at, { ...parameter, value })),
   );
 }
 
-/** Beyond the numbers that made-up rows have, for small types too. */
+/** These offsets go beyond the synthetic rows' numbers, and the first also fits small types. */
 const otherNumbers = [11, 1_001];
 
 function similarValues({ type, value }: Parameter): (string | number)[] {
@@ -35,7 +35,7 @@ function similarValues({ type, value }: Parameter): (string | number)[] {
   }
 }
 
-/** As long and of the same letters, so that it is as good a word, number or UUID as before. */
+/** Changes only the last character, so that the result is still a valid word, number or UUID. */
 function otherEnd(text: string): string {
   const last = text.at(-1);
   if (last === undefined) return 'x';

@@ -1,4 +1,7 @@
-/** What is to be linted, and what is there before it: by the live database, or by the files alone. */
+/**
+ * The input of a lint run: the pending statements and the state before them, from the live database or from the files
+ * alone.
+ */
 
 import type { Connection } from 'mysql2/promise';
 import { UserError } from '../../base/errors.ts';
@@ -23,18 +26,18 @@ export interface Situation {
   readonly live: LiveSettings;
   readonly applied: readonly Step[];
   readonly pending: readonly Step[];
-  /** It is not known what is applied: a version may run before each file. */
+  /** It is unknown which files are applied, so a version of the application may be running before each file. */
   readonly isAnyApplied?: boolean;
   readonly sizes?: TableSizes;
-  /** Of the live database, where Holdfast runs it with several servers. */
+  /** The live database's topology, if Holdfast runs it with several servers. */
   readonly topology?: SeveralServers | undefined;
-  /** What pending statements lock, as far as the live server can tell. */
+  /** The rows that pending statements would lock, as far as the live server can predict. */
   readonly locked?: ReadonlyMap<Statement, LockedRows | undefined>;
   readonly session?: SessionSettings;
-  /** The live schema, for where the history leads elsewhere. */
+  /** The live schema, which is used if the history does not match it. */
   readonly schema?: {
     readonly found: Schema;
-    /** What the account may see of it; see unseen.ts. */
+    /** The account's grants, which determine how much of the schema it sees. See unseen.ts. */
     readonly grants: readonly string[];
     readonly objects: readonly DumpedObject[];
   };
@@ -47,7 +50,7 @@ export interface FilesOptions {
   readonly searchPath: string;
 }
 
-/** Throws `UserError` for a version that no file has and files that no run would apply. */
+/** @throws UserError for a version that no file has, and for files that could not be run */
 export async function fromFiles({ set, from, searchPath }: FilesOptions): Promise<Situation> {
   if (from !== undefined && !set.files.some(({ version }) => version === from))
     throw new UserError(`--from ${from}: no file in ${set.folder} has this version`);
@@ -65,7 +68,10 @@ export async function fromFiles({ set, from, searchPath }: FilesOptions): Promis
   };
 }
 
-/** Only reads. Throws `UserError` for a set that is refused. */
+/**
+ * It only reads the database.
+ * @throws UserError for a refused set
+ */
 export async function fromDatabase(
   connection: Connection,
   database: string,
@@ -94,7 +100,7 @@ export async function fromDatabase(
   };
 }
 
-/** For each statement that the live server can explain as it is now. */
+/** Predicts the locked rows of each statement that the live server can EXPLAIN on its current schema. */
 async function foretellLocked(
   connection: Connection,
   steps: readonly Step[],

@@ -1,4 +1,4 @@
-/** Settings of a shadow when there is no live database to be like: those of the installed server. */
+/** The settings of a shadow when there is no live database to imitate, which are those of the installed server. */
 
 import { requireProgram } from '../../base/programs.ts';
 import { installedVersion } from '../shadow/installed-version.ts';
@@ -6,7 +6,7 @@ import type { LiveSettings } from '../shadow/live-settings.ts';
 
 const database = 'lint';
 
-/** Throws `UserError` when mariadbd is not installed. */
+/** @throws UserError if mariadbd is not installed */
 export async function standaloneSettings(searchPath: string): Promise<LiveSettings> {
   const version = (await installedVersion(requireProgram('mariadbd', searchPath))) ?? '';
   return {

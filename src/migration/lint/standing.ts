@@ -1,7 +1,6 @@
 /**
- * How a recorded statement stands at some point of a migration. Pure. Each deviation is remembered with what the
- * statement did before it, and from then on the statement is compared with what it does now: so one deviation, which
- * may be allowed or harmless, hides none that comes after it.
+ * Tracks one recorded statement through a migration. Each deviation is stored with the behavior before it, and later
+ * steps are compared with the new behavior. So an allowed or harmless deviation never hides a later one. Pure.
  */
 
 import type { Step } from '../shadow/rehearsal.ts';
@@ -14,17 +13,17 @@ import type { Tried } from './try-variations.ts';
 
 export interface Standing {
   readonly known: Known;
-  /** As it is sent now. */
+  /** The form in which it is currently replayed. */
   sent: SentStatement;
   /** What it did when it last worked. */
   done: Done;
-  /** What the server says to it now, if it refuses it. */
+  /** The server's current error, if the statement fails. */
   refusal?: string;
-  /** Rows have changed while it was refused. */
+  /** Rows have changed while the statement was failing. */
   hasOtherRows?: boolean;
-  /** How it deviates from what it did before the migration, the oldest first. */
+  /** Its deviations from the behavior before the migration, oldest first. */
   deviations: readonly Deviation[];
-  /** What becomes of other values than the recorded ones. */
+  /** The outcomes of its value variations. */
   tried: readonly Tried[];
 }
 
@@ -33,27 +32,27 @@ export interface Broken {
   readonly step: Step;
   readonly recorded: RecordedStatement;
   readonly difference: Difference;
-  /** It shows by made-up rows that the step deletes: nobody may miss real ones. */
+  /** The difference comes only from deleted synthetic rows, so real rows may be unaffected. */
   readonly isGuess?: boolean;
   /** The statement after which it works again, as FILE:LINE. */
   until?: string;
 }
 
-/** Of a statement that was tried. */
+/** A breakage that was observed in a replay. */
 interface Deviation extends Broken {
-  /** What it did before. */
+  /** The behavior before the deviation. */
   readonly before: Done;
 }
 
 export interface Moment {
   readonly step: Step;
-  /** Tables, and columns as `table.column`, that can still be looked at. */
+  /** The tables, and columns as `table.column`, that can still be read. */
   readonly readable: ReadonlySet<string>;
-  /** The statement has changed rows only. */
+  /** The migration statement changed only rows. */
   readonly isData: boolean;
-  /** What it has done to them. */
+  /** How it changed them. */
   readonly rows: RowChanges;
-  /** It has only made the server find rows in another way; see circumstances.ts. */
+  /** It changed only query plans. See circumstances.ts. */
   readonly isOtherWay: boolean;
 }
 
@@ -61,7 +60,10 @@ export function standingOf(known: Known): Standing {
   return { known, sent: known.recorded, done: known.done, deviations: [], tried: known.tried };
 }
 
-/** Writes down what the statement does after a step. @returns how it broke there */
+/**
+ * Records the statement's behavior after a step.
+ * @returns how it broke at that step
+ */
 export function observeAfter(standing: Standing, observed: Observation, moment: Moment): Broken[] {
   if (observed.kind === 'done') return works(standing, observed, moment);
   if (moment.isData) standing.hasOtherRows = true;
@@ -74,7 +76,7 @@ export function observeAfter(standing: Standing, observed: Observation, moment: 
 function works(standing: Standing, observed: Done, moment: Moment): Broken[] {
   const compared = comparedAt(standing, moment);
   const isData = moment.isData || standing.hasOtherRows === true;
-  // Rows were added to what it lists: from now on it lists those.
+  // The step inserted rows that the statement now also returns, which is tolerated.
   const isLonger = ({ isMore }: Difference): boolean => isData && isMore === true;
   restore(standing, moment, ({ before }) => differences(compared, before, observed).every(isLonger));
   const isOtherRows = isExcused(moment.rows, standing.done.effect);
@@ -88,7 +90,10 @@ function works(standing: Standing, observed: Done, moment: Moment): Broken[] {
   return deviating;
 }
 
-/** What is as it was before some deviation is so until now, and with it what came after. No refusal lasts longer. */
+/**
+ * Closes the deviations that this step has undone: the first whose earlier behavior is back, all later ones, and every
+ * error.
+ */
 function restore(standing: Standing, { step }: Moment, isAsBefore: (broken: Deviation) => boolean): void {
   const { deviations } = standing;
   const first = deviations.findIndex(isAsBefore);

@@ -1,9 +1,9 @@
-/** Which table is which before and after a statement, whatever it is called, by the storage engine's own numbers. */
+/** Tracks tables across a statement by InnoDB's table ids, even if they are renamed. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { TableSize, TableSizes } from '../table-sizes.ts';
 
-/** The number of each table of InnoDB and of each partition, by its name as the engine has it. It changes when the table is written anew. */
+/** The id of each InnoDB table and partition, by its internal name. The id changes when the table is rewritten. */
 export type TableNumbers = ReadonlyMap<string, string>;
 
 export async function readTableNumbers(connection: Connection): Promise<TableNumbers> {
@@ -14,14 +14,14 @@ export async function readTableNumbers(connection: Connection): Promise<TableNum
   return new Map(rows.map((row) => [String(row['name']), String(row['number'])]));
 }
 
-/** The name of a table in SQL. Pure. */
+/** Converts InnoDB's internal name to the SQL table name. Pure. */
 export function tableNameOf(name: string): string {
   return name
     .replace(/#P#.*$/i, '')
     .replaceAll(/@([0-9a-f]{4})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
 }
 
-/** Names of the tables that were there before and have been written anew. Pure. */
+/** Returns the names of the existing tables that were rewritten. Pure. */
 export function writtenAnew(before: TableNumbers, after: TableNumbers): string[] {
   const names = [...after].filter(([name, number]) => before.has(name) && before.get(name) !== number);
   return [...new Set(names.map(([name]) => tableNameOf(name)))];
@@ -30,11 +30,11 @@ export function writtenAnew(before: TableNumbers, after: TableNumbers): string[]
 export interface Followed {
   readonly before: TableNumbers;
   readonly after: TableNumbers;
-  /** Whether a table that is written anew keeps its rows. */
+  /** Whether a rewritten table keeps its rows. */
   readonly keepsRows: boolean;
 }
 
-/** The sizes under the names after a statement. Pure. */
+/** Returns the sizes under the tables' names after a statement. Pure. */
 export function followSizes(sizes: TableSizes, { before, after, keepsRows }: Followed): TableSizes {
   const numbers = new Map([...before].map(([name, number]) => [number, name]));
   const gone = [...before.keys()].filter((name) => !after.has(name));
@@ -43,9 +43,9 @@ export function followSizes(sizes: TableSizes, { before, after, keepsRows }: Fol
   const formerName = (name: string, number: string): string | undefined => {
     const same = numbers.get(number);
     if (same !== undefined || !keepsRows) return same;
-    // Partitions may have come or gone.
+    // Partitions may have been added or dropped.
     if (known.has(tableNameOf(name))) return name;
-    // Renamed and written anew by one statement.
+    // One statement both renamed and rewrote the table.
     return come.length === 1 && gone.length === 1 ? gone[0] : undefined;
   };
   const followed = new Map<string, TableSize>();
@@ -54,7 +54,7 @@ export function followSizes(sizes: TableSizes, { before, after, keepsRows }: Fol
     const size = former === undefined ? undefined : sizes.get(tableNameOf(former));
     if (size) followed.set(tableNameOf(name), size);
   }
-  // Of other engines.
+  // Tables of other engines keep their sizes.
   for (const [name, size] of sizes) if (!known.has(name) && !followed.has(name)) followed.set(name, size);
   return followed;
 }

@@ -1,4 +1,4 @@
-/** Sends a statement with many other values at once, each in a transaction that is rolled back. */
+/** Runs a statement with many value variations in one round trip, each in a transaction that is rolled back. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { complaintOf, type Complaint } from './complaint.ts';
@@ -6,16 +6,16 @@ import { executeText } from './execute-text.ts';
 import { preparationOf, type SentStatement } from './sent-statement.ts';
 import type { Variation } from './variation.ts';
 
-/** A variation with what became of it: the rows that each execution changed, or the server's refusal. */
+/** A variation and its outcome: the affected-row count of each execution, or the server's error. */
 export interface Tried {
   readonly variation: Variation;
   readonly outcome: string;
   readonly isRefused: boolean;
-  /** Of a refusal. */
+  /** Set if the server refused it. */
   readonly complaint?: Complaint;
 }
 
-/** The connection must take several statements at once. */
+/** The connection must allow multiple statements. */
 export async function tryVariations(
   connection: Connection,
   sent: SentStatement,
@@ -23,7 +23,8 @@ export async function tryVariations(
 ): Promise<Tried[]> {
   if (variations.length === 0) return [];
   const attempts = variations.map((variation, index) => attempt(sent, variation, index));
-  // A failure ends its attempt only. In strict mode some have the state of a warning.
+  // A failure ends only its own attempt. In strict mode some errors have a warning's SQLSTATE, so the handler catches
+  // those too.
   await connection.query(`SET @tried = JSON_OBJECT(); BEGIN NOT ATOMIC\n${attempts.join('\n')}\nEND`);
   const [rows] = await connection.query<RowDataPacket[]>('SELECT @tried AS tried');
   const outcomes = JSON.parse(String(rows[0]?.['tried'])) as Record<string, string>;

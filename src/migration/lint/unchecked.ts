@@ -1,16 +1,16 @@
-/** What a lint has not checked, in sentences and for programs. Pure. */
+/** Reports what a lint run could not check, as messages and as data. Pure. */
 
 import type { Baseline } from './baseline.ts';
 import type { Finding } from './finding.ts';
 import { nameOf, type Recording } from './recording.ts';
 
-/** A recorded statement of which nothing is known after a migration, since it does not work before. */
+/** A recorded statement that cannot be checked, because it already fails before the migration. */
 export interface UntriedStatement {
-  /** By its name or its text. */
+  /** Its name or text. */
   readonly statement: string;
-  /** Who was seen to send it. */
+  /** The services or accounts that were seen to send it. */
   readonly seen?: readonly string[];
-  /** What the server says to it. */
+  /** The server's error. */
   readonly reason: string;
 }
 

@@ -1,6 +1,6 @@
 /**
- * What a migration takes from a running version of which nothing is known but the schema: names that are gone, and columns
- * that an INSERT has to know. Pure.
+ * Finds what a migration breaks for a running version that has no recording: removed names and newly required columns.
+ * Pure.
  */
 
 import type { Schema } from '../fingerprint.ts';
@@ -20,20 +20,20 @@ import {
 import type { Broken } from './standing.ts';
 
 export interface Unrecorded {
-  /** What the running version knows. */
+  /** The schema that the running version knows. */
   readonly known: Schema;
   readonly changed: SchemaChange;
 }
 
-/** What is gone after a step; what is there again at the end was only away for a moment. */
+/** The names that one step removed. A name that exists again at the end was missing only briefly. */
 export interface Lost {
   readonly step: Step;
   readonly names: readonly GoneName[];
-  /** Recorded statements that can't tell what they miss, since the server refuses them in any case. */
+  /** The recorded statements whose replay shows nothing, because they already fail. */
   readonly unheard: readonly RecordedStatement[];
 }
 
-/** What of the running version's names a step takes away. */
+/** Returns the names that the running version knows and the step removes. */
 export function lostNames({ known, changed }: Unrecorded): GoneName[] {
   const [before, after] = sides(changed);
   const gone = goneNames(before, after);
@@ -42,7 +42,7 @@ export function lostNames({ known, changed }: Unrecorded): GoneName[] {
   return gone.filter((name) => isKnown(names, name));
 }
 
-/** The names of what has changed, before and after it. */
+/** Returns the names of the changed objects, before and after the change. */
 function sides(changed: SchemaChange): readonly [SchemaNames, SchemaNames] {
   const side = (text: (one: ObjectDifference) => string | undefined): SchemaNames =>
     schemaNames(
@@ -60,7 +60,7 @@ function keyOf(kind: string, name: string): string {
   return `${kind === 'view' ? 'table' : kind} ${name}`;
 }
 
-/** Warnings for what is gone at the end. */
+/** Returns warnings for the names that are still missing at the end. */
 export function lostFindings(lost: readonly Lost[], end: Schema): Finding[] {
   const present = schemaNames(end);
   return lost.flatMap(({ step, names }) => {
@@ -71,7 +71,7 @@ export function lostFindings(lost: readonly Lost[], end: Schema): Finding[] {
   });
 }
 
-/** What of it is used by statements that can't be tried: each breaks by the first name. */
+/** Finds removed names in the statements that cannot be replayed. Each is reported for the first such name. */
 export function namedUses(lost: readonly Lost[], end: Schema): Broken[] {
   const present = schemaNames(end);
   return lost.flatMap(({ step, names, unheard }) =>
@@ -93,7 +93,10 @@ export function namedUses(lost: readonly Lost[], end: Schema): Broken[] {
 const missingColumn = 1054;
 const missingTable = 1146;
 
-/** Columns of known tables without which no row can be inserted any more, as `table.column`; `present` is the whole schema by now. */
+/**
+ * Returns the columns of known tables that an INSERT must now supply, as `table.column`. `present` is the whole current
+ * schema.
+ */
 export function requiredColumns({ known, changed }: Unrecorded, present: Schema): string[] {
   const [before, after] = sides(changed);
   return [...after].flatMap(([key, { kind, name, columns }]) => {
@@ -102,7 +105,7 @@ export function requiredColumns({ known, changed }: Unrecorded, present: Schema)
     const required = [...columns].filter(
       ([column, text]) => isRequired(text) && !isRequired(old?.get(column)),
     );
-    // A trigger may give the value.
+    // A trigger may supply the value.
     if (required.length === 0 || [...present].some((object) => isBeforeInsert(object, name))) return [];
     return required.map(([column]) => `${name}.${column}`);
   });
@@ -118,7 +121,7 @@ function isBeforeInsert([object, text]: readonly [string, string], table: string
   );
 }
 
-/** As the server writes a column. */
+/** Checks a column definition as the server prints it. */
 function isRequired(definition: string | undefined): boolean {
   if (definition === undefined) return false;
   const plain = definition.replaceAll(/'(?:[^'\\]|\\.|'')*'/g, '');

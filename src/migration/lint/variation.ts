@@ -1,29 +1,29 @@
 /**
- * Other values that a running version might send in place of the recorded ones. Pure. A recording has a few
- * values; which of all others a change refuses is found by trying those at which types and limits end.
- * The ends of the largest types are left out: nobody's amounts lie there, and sums overflow.
+ * Generates other values that a running version might send. A recording has only a few values, so this tries those at
+ * the boundaries of types and limits. The extremes of the largest types are left out, because real amounts never reach
+ * them and sums would overflow. Pure.
  */
 
 import type { Parameter } from './recording.ts';
 
-/** A recorded statement with other values: sent once, or after others in the same transaction. */
+/** One or more parameter lists, which are executed in order in the same transaction. */
 export type Variation = readonly (readonly Parameter[])[];
 
-/** Every variation of the parameters that is worth trying, each at most once. */
+/** Returns every variation that is worth trying, without duplicates. */
 export function variations(parameters: readonly Parameter[]): Variation[] {
   const found: Variation[] = [[parameters, parameters]];
   for (const [at, parameter] of parameters.entries()) {
     const sent = (value: Parameter['value']): readonly Parameter[] =>
       parameters.with(at, { ...parameter, value });
     for (const value of otherValues(parameter)) found.push([sent(value)]);
-    // After the recorded values: a unique index may be over what is the same in both.
+    // These run after the recorded values, to find a unique index on the columns that both share.
     for (const value of neighbours(parameter)) found.push([parameters, sent(value)]);
     for (const [one, other] of alikeValues(parameter)) found.push([sent(one), sent(other)]);
   }
   return found;
 }
 
-/** A few values that are accepted almost everywhere. */
+/** Returns a few values that are accepted almost everywhere. */
 function neighbours({ type, value }: Parameter): Parameter['value'][] {
   switch (type) {
     case 'int':
@@ -72,7 +72,7 @@ function otherValues({ type, value }: Parameter): Parameter['value'][] {
   }
 }
 
-/** Around powers of two and of ten. */
+/** Values around powers of two and of ten. */
 const integers: readonly string[] = [
   ...[7, 8, 15, 16, 23, 24, 31, 32].flatMap((bits) => [2n ** BigInt(bits) - 1n, 2n ** BigInt(bits)]),
   ...[2, 3, 4, 5, 6, 7, 8, 10, 12, 15].flatMap((digits) => [
@@ -111,7 +111,7 @@ function texts(recorded: string): string[] {
 
 const years = ['1970', '2000', '2020', '2025', '2030', '2040', '2100', '9999'] as const;
 
-/** What some collations take for equal and others don't. */
+/** Pairs that only some collations treat as equal. */
 const alike = [
   ['ss', 'ß'],
   ['e', 'é'],

@@ -1,7 +1,4 @@
-/**
- * What has been seen of an application's statements so far: each once, without anybody's data. Bounded, however
- * long it is gathered.
- */
+/** Collects an application's distinct statements, without any user data. Its size is bounded however long it runs. */
 
 import { leadingWords } from '../allowed-statement.ts';
 import type { Parameter } from '../lint/recording.ts';
@@ -14,29 +11,29 @@ export interface SentStatement {
   readonly sql: string;
 }
 
-/** A statement that was seen, with some of the kinds of values that it was seen with. */
+/** A distinct statement, with some of the kinds of values that it was seen with. */
 export interface SeenStatement {
   readonly pieces: readonly Piece[];
   readonly parameters: readonly (readonly Parameter[])[];
-  /** Sorted. */
+  /** The accounts that sent it, sorted. */
   readonly accounts: readonly string[];
 }
 
-/** How many were seen, and what became of them. */
+/** How many statements were seen, and why some were not kept. */
 export interface Counts {
   seen: number;
-  /** What changes no rows and reads none, such as SET and COMMIT, and what the server takes from a routine. */
+  /** Statements that neither read nor write rows, such as SET and COMMIT, and statements from inside routines. */
   others: number;
-  /** What can't be told apart into code and data. */
+  /** Statements that could not be separated into code and data. */
   unclear: number;
-  /** Beyond what is kept. */
+  /** Statements over the collection's size limit. */
   beyond: number;
 }
 
 const mostStatements = 2_000;
 const mostParameters = 3;
 
-/** What reads or writes rows begins with one of these. */
+/** A statement that reads or writes rows starts with one of these. */
 const firstWords = new Set([
   'SELECT',
   'INSERT',
@@ -61,7 +58,7 @@ export class Collection {
   readonly #kept = new Map<string, Kept>();
   readonly #counts: Counts = { seen: 0, others: 0, unclear: 0, beyond: 0 };
 
-  /** `bodies` are those of routines, triggers and events. */
+  /** @param bodies the bodies of the routines, triggers and events */
   constructor(reading: Reading, bodies: readonly string[] = []) {
     this.#reading = reading;
     this.#bodies = bodies;
@@ -72,7 +69,8 @@ export class Collection {
   }
 
   add({ sql, account }: SentStatement): void {
-    // No migration of the application's changes these tables: the migrator's, also where it waits beside a service, and the ledger's.
+    // The application's migrations never change the migrator's or the ledger's tables, so statements on those are
+    // skipped.
     if (ownTables.some((table) => sql.includes(table))) return;
     this.#counts.seen += 1;
     if (!firstWords.has(leadingWords(sql, 1)[0] ?? '') || this.#bodies.some((body) => body.includes(sql))) {
@@ -84,7 +82,7 @@ export class Collection {
     else this.#counts.unclear += 1;
   }
 
-  /** By their texts, in an order that is always the same. */
+  /** Returns the statements, sorted by their text. */
   statements(): SeenStatement[] {
     return [...this.#kept]
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
@@ -112,7 +110,7 @@ export class Collection {
   }
 }
 
-/** Values that were not seen count only where none were. */
+/** Parameter lists with unknown values are used only if there is no complete one. */
 function wholeFirst(kinds: readonly (readonly [string, readonly Parameter[]])[]): (readonly Parameter[])[] {
   const all = kinds.map(([, values]) => values);
   const whole = all.filter((values) => values.every(({ type }) => type !== 'unknown'));

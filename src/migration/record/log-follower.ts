@@ -1,7 +1,7 @@
 /**
- * Which statements in the server's general log are of one database. The log names the thread of each; a thread's
- * database is told when it connects or changes it, and by the list of processes for those that were there before.
- * See https://mariadb.com/kb/en/mysqlgeneral_log-table/.
+ * Filters the server's general log for the statements of one database. Each entry names its thread. A thread's database
+ * is logged when it connects or changes it, and comes from the process list for older threads. See
+ * https://mariadb.com/kb/en/mysqlgeneral_log-table/.
  */
 
 import type { SentStatement } from './collection.ts';
@@ -9,13 +9,13 @@ import type { SentStatement } from './collection.ts';
 /** A row of the log. */
 export interface LogEntry {
   readonly thread: number;
-  /** Such as `shop[shop] @ web-1 [10.0.0.7]`. */
+  /** For example, `shop[shop] @ web-1 [10.0.0.7]`. */
   readonly userHost: string;
   readonly command: string;
   readonly argument: string;
 }
 
-/** A connection as the list of processes has it. */
+/** A connection in the process list. */
 export interface Process {
   readonly thread: number;
   readonly database: string | null;
@@ -23,7 +23,7 @@ export interface Process {
 
 export interface Followed {
   readonly database: string;
-  /** Of these accounts only; without it of all. */
+  /** The accounts to include. The default is all. */
   readonly accounts?: readonly string[];
 }
 
@@ -35,13 +35,13 @@ export class LogFollower {
     this.#followed = followed;
   }
 
-  /** Tells which databases threads have that the log has said nothing of. */
+  /** Sets the database of the threads that the log has not mentioned yet. */
   know(processes: readonly Process[]): void {
     for (const { thread, database } of processes)
       if (!this.#databases.has(thread)) this.#databases.set(thread, database ?? '');
   }
 
-  /** The statement of an entry; none when it has none, or one of others. */
+  /** Returns an entry's statement, or undefined if it has none or belongs to another database or account. */
   follow({ thread, userHost, command, argument }: LogEntry): SentStatement | undefined {
     switch (command) {
       case 'Connect':
@@ -74,7 +74,7 @@ export class LogFollower {
 
 const useStatement = /^\s*USE\s+(?<name>`[^`]+`|[\w$]+)\s*;?\s*$/i;
 
-/** `shop@web-1 on community using TCP/IP`, without a database `on  using`. */
+/** Parses `shop@web-1 on community using TCP/IP`. Without a database the text is `on  using`. */
 function databaseOf(argument: string): string {
   return / on (?<name>.*?)(?: using [\w/ ]+)?$/s.exec(argument)?.groups?.['name'] ?? '';
 }

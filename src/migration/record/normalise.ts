@@ -1,8 +1,7 @@
 /**
- * Takes everybody's data out of a statement: each literal gets a made-up value, comments go. Pure. Where literals
- * are is all that is known of the statement; whether they may be parameters the server says later. What the lexer
- * can't read to its end is no statement: its quotes may stand the wrong way round, and then data would stand
- * outside them.
+ * Removes user data from a statement by replacing each literal with a synthetic value and dropping comments. It only
+ * locates the literals, and the server later decides which may be parameters. A statement that the lexer cannot read to
+ * its end is discarded, because its quotes may be mismatched, which would expose data. Pure.
  */
 
 import { tokenAt, type Escapes } from '../lexer.ts';
@@ -16,7 +15,7 @@ import {
   type Synthetic,
 } from './synthetic.ts';
 
-/** A piece of a statement. `spaced`: white space or a comment is before it. */
+/** A token of a statement. `spaced` means that white space or a comment precedes it. */
 export type Piece = { readonly spaced: boolean } & (
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'value'; readonly value: Synthetic }
@@ -27,10 +26,10 @@ export interface Reading {
   readonly escapes: Escapes;
 }
 
-/** Statements longer than this are left out, in characters: they would only be lists of rows. */
+/** Statements with more characters than this are skipped, since they would only be lists of rows. */
 const longest = 1_000_000;
 
-/** The statement in pieces; none when it can't be read to its end. */
+/** Splits a statement into pieces. Returns undefined if it cannot be read to its end. */
 export function normalise(sql: string, reading: Reading): Piece[] | undefined {
   if (sql.length > longest) return undefined;
   const pieces: Piece[] = [];
@@ -46,8 +45,8 @@ export function normalise(sql: string, reading: Reading): Piece[] | undefined {
 }
 
 /**
- * A value that says how many rows there shall be: another number of them is another result. The first of two says
- * how many are left out.
+ * Handles LIMIT and OFFSET values, because a different row count gives a different result. In `LIMIT a, b` the first
+ * value is the offset.
  */
 function rowCount(before: Piece[], { piece, written }: Found): { readonly value?: Synthetic } {
   if (piece?.kind !== 'value' || written === undefined) return {};
@@ -65,11 +64,11 @@ function isWord(piece: Piece | undefined, word: string): boolean {
   return textOf(piece)?.toUpperCase() === word;
 }
 
-/** Without a piece it is white space or a comment. */
+/** A token. Without `piece` it is white space or a comment. */
 interface Found {
   readonly end: number;
   readonly piece?: { readonly kind: 'text'; readonly text: string } | { kind: 'value'; value: Synthetic };
-  /** Of a number: as it is written. */
+  /** For a number, its original text. */
   readonly written?: string;
 }
 
@@ -84,7 +83,7 @@ function readPiece(sql: string, position: number, reading: Reading): Found | und
   if (written) return written;
   const token = tokenAt(sql, position, reading.escapes);
   const text = sql.slice(position, token.end);
-  // An executable comment is one server's only, and what is in it may be left out by another.
+  // An executable comment depends on the server's version, so another server may skip its content.
   if (token.open || token.kind === 'hint-start') return undefined;
   if (token.kind === 'space' || token.kind === 'comment') return { end: token.end };
   if (token.kind === 'quoted' && !text.startsWith('`')) return readText(sql, position, reading);
@@ -96,19 +95,19 @@ function valueAt(end: number, value: Synthetic): Found {
   return { end, piece: { kind: 'value', value } };
 }
 
-/** A number, or bytes in hex or bits; not digits that belong to a name. */
+/** Reads a number, or a hex or bit literal, but not digits that are part of a name. */
 function readNumber(sql: string, position: number): Found | undefined {
   const before = sql.charAt(position - 1);
   if (nameEnd.test(before)) return undefined;
   const binary = matchAt(bytes, sql, position) ?? matchAt(bits, sql, position);
   if (binary) return valueAt(position + binary[0].length, bytesOf(binary));
-  // Behind a dot stands the second part of a name.
+  // After a dot comes the second part of a qualified name.
   const digits = before === '.' ? undefined : matchAt(number, sql, position)?.[0];
   if (digits === undefined) return undefined;
   return { ...valueAt(position + digits.length, syntheticNumber(digits)), written: digits };
 }
 
-/** `TIMESTAMP'2024-05-06 07:08:09'`, as the server itself logs a time that was sent as such. */
+/** Reads `TIMESTAMP'2024-05-06 07:08:09'`, which is how the server logs a temporal parameter. */
 function readTime(sql: string, position: number, reading: Reading): Found | undefined {
   if (nameEnd.test(sql.charAt(position - 1))) return undefined;
   const word = matchAt(timeWord, sql, position)?.[0];
@@ -117,7 +116,7 @@ function readTime(sql: string, position: number, reading: Reading): Found | unde
 
 function bytesOf({ groups }: RegExpExecArray): Synthetic {
   const hex = groups?.['quoted'] ?? groups?.['bare'];
-  // Bits are a number most of the time.
+  // A bit literal is usually meant as a number.
   return hex === undefined ? syntheticNumber('1') : syntheticBytes(Math.ceil(hex.length / 2));
 }
 
@@ -126,7 +125,7 @@ function matchAt(pattern: RegExp, sql: string, position: number): RegExpExecArra
   return pattern.exec(sql) ?? undefined;
 }
 
-/** A string; a doubled quote in it reads as two that touch. */
+/** Reads a string. The lexer returns a doubled quote as two adjacent strings. */
 function readText(sql: string, position: number, { words, escapes }: Reading): Found | undefined {
   const quote = sql.charAt(position);
   let end = position;
@@ -141,7 +140,7 @@ function readText(sql: string, position: number, { words, escapes }: Reading): F
   return valueAt(end, syntheticText(text.replaceAll(/\\([^%_])/gs, '$1'), words));
 }
 
-/** Long lists become short ones: `(1, 2, 3, 4)` behind IN, and rows behind one another. */
+/** Shortens long lists: `(1, 2, 3, 4)` after IN, and multi-row VALUES. */
 function shortened(pieces: readonly Piece[]): Piece[] {
   const short: Piece[] = [];
   for (let at = 0; at < pieces.length;) {
@@ -153,7 +152,7 @@ function shortened(pieces: readonly Piece[]): Piece[] {
   return short;
 }
 
-/** Equal things with commas before them, more than two: `, 3 , 4 , 5` or `, (1, 2) , (3, 4)`. */
+/** Finds more than two comma-prefixed elements of the same form, such as `, 3 , 4 , 5` or a series of rows. */
 function repetition(
   pieces: readonly Piece[],
   at: number,
@@ -168,7 +167,7 @@ function repetition(
   return count > 2 ? { length: length + 1, count } : undefined;
 }
 
-/** How many pieces a value or a row of values has. */
+/** Returns the number of pieces in a value or a row of values. */
 function elementLength(pieces: readonly Piece[], at: number): number | undefined {
   if (pieces[at]?.kind === 'value') return 1;
   if (textOf(pieces[at]) !== '(') return undefined;
@@ -177,7 +176,7 @@ function elementLength(pieces: readonly Piece[], at: number): number | undefined
   return textOf(pieces[end]) === ')' ? end - at + 1 : undefined;
 }
 
-/** Whether the list began as `IN (` and has had one value so far: elsewhere the number of values counts. */
+/** Returns whether this is the first comma of an `IN (` list. In other lists the number of values matters. */
 function isBehindIn(pieces: readonly Piece[], at: number): boolean {
   return textOf(pieces[at - 2]) === '(' && isWord(pieces[at - 3], 'IN');
 }
@@ -193,7 +192,7 @@ function textOf(piece: Piece | undefined): string | undefined {
   return piece?.kind === 'text' ? piece.text : undefined;
 }
 
-/** The statement, with a question mark where `asParameter` says so and the value itself elsewhere. */
+/** Writes the statement, with a question mark for each value where `asParameter` is true and a literal elsewhere. */
 export function written(pieces: readonly Piece[], asParameter: (value: number) => boolean): string {
   let value = -1;
   return pieces
@@ -207,12 +206,12 @@ export function written(pieces: readonly Piece[], asParameter: (value: number) =
     .trim();
 }
 
-/** The values of a statement, in their order. */
+/** Returns a statement's values, in order. */
 export function valuesOf(pieces: readonly Piece[]): Synthetic[] {
   return pieces.flatMap((piece) => (piece.kind === 'value' ? [piece.value] : []));
 }
 
-/** For each value whether it may be a parameter as far as its place tells: behind BY it is the number of a column. */
+/** Returns for each value whether its position allows a parameter. A number after BY is a column position. */
 export function mayBeParameters(pieces: readonly Piece[]): boolean[] {
   return pieces.flatMap((piece, index) => (piece.kind === 'value' ? [!isWord(pieces[index - 1], 'BY')] : []));
 }

@@ -1,6 +1,6 @@
 /**
- * Records what an application sends to its database for a while. The server's log is read and emptied once a
- * second; nothing of it is kept but statements without data, and nothing is written anywhere on the way.
+ * Records the statements that an application sends for a period of time. The general log is read and emptied once a
+ * second. Only statements without data are kept, and nothing is written anywhere along the way.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -17,12 +17,12 @@ import { ServerLog } from './server-log.ts';
 import { beginAsking, recordedForms } from './statement-forms.ts';
 
 export interface RecordOptions {
-  /** See connection-url.ts; its account needs the rights that server-log.ts names. */
+  /** The database's URL (see connection-url.ts). Its account needs the privileges listed in server-log.ts. */
   readonly url: string;
   readonly durationMs: number;
-  /** Only what these accounts send; without it all but Holdfast's own. */
+  /** Records only these accounts. The default is all except Holdfast's own. */
   readonly accounts?: readonly string[];
-  /** Ends the recording before its time; what was seen so far is its result. */
+  /** Stops the recording early. The result has what was seen so far. */
   readonly signal: AbortSignal;
   readonly progress: (event: RecordProgress) => void;
 }
@@ -33,19 +33,20 @@ export type RecordProgress =
   | { readonly kind: 'ended' };
 
 export interface StatementRecord {
-  /** In an order that is always the same. */
+  /** The statements, in a stable order. */
   readonly statements: readonly RecordedStatement[];
-  /** `refused`: those that the server does not prepare by themselves. */
+  /** `refused` counts the statements that the server could not prepare on their own. */
   readonly counts: Readonly<Counts> & { readonly refused: number };
 }
 
 const readEveryMs = 1_000;
-/** What the server gives a recorder besides its time before it puts everything back by itself, in ms. */
+/** How long after the recording's duration the server restores its settings by itself, in ms. */
 const graceMs = 60_000;
 
 /**
- * Throws `UserError` when recording is not possible there (rights, another one at work), `OperationError` when the
- * connection is lost; the server puts its settings back in any case.
+ * The server restores its settings in every case.
+ * @throws UserError if privileges are missing or another recording is running, and OperationError if the connection is
+ * lost
  */
 export async function recordStatements(options: RecordOptions): Promise<StatementRecord> {
   const { url, durationMs, accounts, signal, progress } = options;
@@ -69,7 +70,7 @@ export async function recordStatements(options: RecordOptions): Promise<Statemen
     return await recordOf(log.connection, collection);
   } catch (error) {
     if (error instanceof UserError || error instanceof OperationError) throw error;
-    // A message of the server may quote what was sent: its number is enough.
+    // The server's message may quote user data, so only its code is reported.
     throw new OperationError(`the recording was broken off: ${placeOf(error)}`);
   } finally {
     await log.close();
@@ -83,7 +84,7 @@ async function gather(
 ): Promise<void> {
   follower.know(await log.processes());
   while (!log.isOver) {
-    // The list first: of what is in the log it must not know less.
+    // The process list is read first, so that it covers every thread in the log.
     const isLast = await rested(over);
     follower.know(await log.processes());
     for (const entry of await log.take()) {
@@ -95,9 +96,11 @@ async function gather(
   throw new OperationError('the recording was broken off: the server has put its general log back');
 }
 
-/** @returns whether the time is over */
+/**
+ * Waits for the next read.
+ * @returns whether the recording time is over
+ */
 async function rested(over: AbortSignal): Promise<boolean> {
-  // It rejects when the time is over.
   await sleep(readEveryMs, over);
   return over.aborted;
 }

@@ -1,10 +1,10 @@
-/** What of a schema a recording has to know: words that are nobody's data, and statements that nobody sends. */
+/** Reads what a recording needs from the schema: words that are not user data, and statements that no client sends. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { tokenAt } from '../lexer.ts';
 import type { SchemaWords } from './synthetic.ts';
 
-/** Members of ENUM and SET. */
+/** Returns the members of all ENUM and SET columns. */
 export async function readSchemaWords(connection: Connection, database: string): Promise<SchemaWords> {
   const [rows] = await connection.query<RowDataPacket[]>(
     "SELECT COLUMN_TYPE AS type FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? AND DATA_TYPE IN ('enum', 'set')",
@@ -14,10 +14,7 @@ export async function readSchemaWords(connection: Connection, database: string):
   return new Map(members.map((member) => [member.toLowerCase(), member]));
 }
 
-/**
- * The bodies of routines, triggers and events: the log has the statements that the server itself takes from there
- * beside those that are sent.
- */
+/** Returns the bodies of routines, triggers and events. The general log mixes their statements with the clients'. */
 export async function readBodies(connection: Connection, database: string): Promise<string[]> {
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT ROUTINE_DEFINITION AS body FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = ?
@@ -28,13 +25,13 @@ export async function readBodies(connection: Connection, database: string): Prom
   return rows.map((row) => String(row['body'] ?? ''));
 }
 
-/** The members of a type such as `enum('open','it''s done')`. Pure. */
+/** Returns the members of a type such as `enum('open','it''s done')`. Pure. */
 export function membersOf(type: string): string[] {
   const members: string[] = [];
   let at = type.indexOf('(') + 1;
   while (type.charAt(at) === "'") {
     let end = at;
-    // A doubled quote reads as two strings that touch.
+    // The lexer returns a doubled quote as two adjacent strings.
     while (type.charAt(end) === "'") end = tokenAt(type, end, { single: false, double: false }).end;
     members.push(type.slice(at + 1, end - 1).replaceAll("''", "'"));
     at = end + 1;

@@ -1,9 +1,10 @@
 /**
- * The general log of a MariaDB server, switched on for a while and put back. It goes to a table of its own in the
- * place of mysql.general_log, which is emptied as it is read and dropped at the end; the one that was there is kept
- * aside meanwhile. A second connection waits on the server for a lock that the first one holds: when that lets go,
- * ends, dies or takes too long, the server itself puts everything back. What even that can't reach (the server was
- * killed) the next recording finds, and puts back first.
+ * Turns a server's general log on temporarily, and restores it afterwards. A separate table replaces mysql.general_log,
+ * is emptied as it is read, and is dropped at the end. The original table is set aside meanwhile.
+ *
+ * A second connection waits inside the server for a lock that the first one holds. When the first releases it,
+ * disconnects or takes too long, the server itself restores everything. If the server is killed, the next recording
+ * restores the leftovers first.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -14,21 +15,21 @@ import { connect, disconnect, reasonOf, type Target } from '../connect.ts';
 import type { LogEntry, Process } from './log-follower.ts';
 
 export interface LogOptions {
-  /** See connection-url.ts; its account needs the rights that `neededRights` names. */
+  /** The database's URL (see connection-url.ts). Its account needs the privileges in `neededRights`. */
   readonly url: string;
-  /** After which the server puts everything back whatever happens, in s. */
+  /** After this many seconds the server restores everything, whatever happens. */
   readonly limitSeconds: number;
   readonly signal: AbortSignal;
 }
 
-/** What the account of a recorder has to be granted. */
+/** The privileges that the recording account needs. */
 export const neededRights: readonly string[] = [
   'SUPER, PROCESS ON *.*',
   'SELECT, INSERT, CREATE, ALTER, DROP ON mysql.*',
 ];
 
 const lock = 'holdfast_recording';
-/** Says that a recording is under way, with what has to be put back. */
+/** This table marks a recording in progress, and holds the setting to restore. */
 const marker = 'mysql.holdfast_recording';
 const log = 'mysql.general_log';
 const keptLog = 'mysql.holdfast_log_kept';
@@ -36,8 +37,8 @@ const nextLog = 'mysql.holdfast_log_next';
 const readLog = 'mysql.holdfast_log_read';
 
 /**
- * Can be broken off anywhere and run again; the marker goes last. There is always a log table, but for a server that
- * was killed while it renamed two.
+ * The SQL that restores everything. It can be interrupted anywhere and rerun, and drops the marker last. A log table
+ * always exists, unless the server was killed during the rename.
  */
 const putBack = `
   SET GLOBAL general_log = OFF;
@@ -58,20 +59,20 @@ function isThere(table: string): string {
   return `EXISTS (SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'mysql' AND TABLE_NAME = '${table}')`;
 }
 
-/** How long one that has just died has to put things back, in s. */
+/** How long to wait for the cleanup after a recorder that has just died, in seconds. */
 const lockPatienceSeconds = 2;
 const pollMs = 20;
-/** How long the server may take to put everything back, in ms. */
+/** How long the server may take to restore everything, in ms. */
 const putBackTimeoutMs = 30_000;
 
-/** Who needs a right it doesn't have: see https://mariadb.com/kb/en/mariadb-error-codes/. */
+/** Errors for a missing privilege. See https://mariadb.com/kb/en/mariadb-error-codes/. */
 const denials = new Set([1044, 1045, 1142, 1227]);
 
-/** The server's log while it is switched on for a recording. */
+/** The general log while it is turned on for a recording. */
 export class ServerLog {
   readonly #target: Target;
   readonly #guard: Target;
-  /** Resolves when everything is put back. */
+  /** Resolves when everything is restored. */
   readonly #isBack: Promise<void>;
   #ended = false;
 
@@ -79,7 +80,7 @@ export class ServerLog {
     this.#target = target;
     this.#guard = guard;
     this.#isBack = isBack;
-    // Whoever ends the recording hears of it.
+    // `putBack` handles a rejection.
     const end = (): void => {
       this.#ended = true;
     };
@@ -87,8 +88,9 @@ export class ServerLog {
   }
 
   /**
-   * Switches it on. @returns what an earlier recording had left, in a sentence, if it had. Throws `UserError` when
-   * another one is at work, the log is on already or a right is missing.
+   * Turns the log on.
+   * @returns a message about an earlier recording's leftovers, if there were any
+   * @throws UserError if another recording is running, the log is already on, or a privilege is missing
    */
   static async open(options: LogOptions): Promise<{ readonly log: ServerLog; readonly leftover?: string }> {
     const target = await connect(options.url);
@@ -125,7 +127,7 @@ export class ServerLog {
     }
   }
 
-  /** The log is switched on only when somebody is there to switch it off. */
+  /** Waits for the guard connection, so that the log is turned on only when something will turn it off. */
   async #guardWaits(): Promise<void> {
     while (!this.#ended) {
       const [rows] = await this.connection.query<RowDataPacket[]>(
@@ -138,17 +140,17 @@ export class ServerLog {
     throw new OperationError('the connection that guards the recording is lost');
   }
 
-  /** For questions of the same account, which are not logged. */
+  /** A connection for other queries, which are not logged. */
   get connection(): Connection {
     return this.#target.connection;
   }
 
-  /** Whether the server has put everything back by itself: the time is over. */
+  /** Whether the time limit has passed and the server has restored everything by itself. */
   get isOver(): boolean {
     return this.#ended;
   }
 
-  /** Which connections there are, and their databases. */
+  /** Returns the current connections and their databases. */
   async processes(): Promise<Process[]> {
     const [rows] = await this.connection.query<RowDataPacket[]>(
       'SELECT ID AS thread, DB AS db FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID()',
@@ -159,7 +161,7 @@ export class ServerLog {
     }));
   }
 
-  /** What has been logged since the last time, in its order. */
+  /** Returns the entries logged since the last call, in order. */
   async take(): Promise<LogEntry[]> {
     const { connection } = this;
     await connection.query(`CREATE TABLE ${nextLog} LIKE ${log}`);
@@ -177,18 +179,21 @@ export class ServerLog {
     }));
   }
 
-  /** Puts everything back. Throws `OperationError` where that did not work. The connection stays. */
+  /**
+   * Restores everything, and keeps the connection open.
+   * @throws OperationError if that fails
+   */
   async putBack(): Promise<void> {
     const patience = new AbortController();
     try {
-      // A lost connection has let go of the lock by itself.
+      // A lost connection has already released the lock.
       await this.connection.query('DO RELEASE_LOCK(?)', [lock]).catch(() => undefined);
       const tooLong = sleepOrThrow(putBackTimeoutMs, patience.signal).then(() => {
         throw new Error(`no answer for ${putBackTimeoutMs / 1_000} s`);
       });
       await Promise.race([this.#isBack, tooLong]);
     } catch {
-      // Somebody has ended the connection that guards: then it is done here.
+      // The guard connection was killed, so this connection restores the log.
       await this.#putBackHere();
     } finally {
       patience.abort();
@@ -207,7 +212,7 @@ export class ServerLog {
     }
   }
 
-  /** Puts everything back if that has not been done, and disconnects. */
+  /** Restores everything if necessary, and disconnects. */
   async close(): Promise<void> {
     try {
       await this.putBack();
@@ -218,7 +223,10 @@ export class ServerLog {
   }
 }
 
-/** Nobody else may record. @returns what has been put back that an earlier recording had left */
+/**
+ * Takes the recording lock.
+ * @returns a message if it restored an earlier recording's leftovers
+ */
 async function takePlace(connection: Connection): Promise<string | undefined> {
   await quiet(connection);
   const [[row = {}]] = await connection.query<RowDataPacket[]>(
@@ -235,7 +243,7 @@ async function takePlace(connection: Connection): Promise<string | undefined> {
     : undefined;
 }
 
-/** @returns whether there was something to put back */
+/** @returns whether there was anything to restore */
 async function putBackLeftover(connection: Connection): Promise<boolean> {
   const [found] = await connection.query<RowDataPacket[]>(
     `SELECT 1 FROM DUAL WHERE ${isThere('holdfast_recording')}`,
@@ -244,7 +252,7 @@ async function putBackLeftover(connection: Connection): Promise<boolean> {
   return found.length > 0;
 }
 
-/** What is asked for here stays out of the log, and on this server. */
+/** Keeps this session's statements out of the general log and out of replication. */
 async function quiet(connection: Connection): Promise<void> {
   await connection.query(
     'SET SESSION sql_log_off = ON, SESSION sql_log_bin = OFF, SESSION max_statement_time = 0, SESSION lock_wait_timeout = 30',
@@ -262,7 +270,7 @@ async function requireLogOff(connection: Connection): Promise<void> {
   );
 }
 
-/** Waits on the server until the recorder lets go of the lock; then puts everything back. */
+/** Waits inside the server until the recorder releases the lock, and then restores everything. */
 async function guardLog(connection: Connection, limitSeconds: number): Promise<void> {
   await quiet(connection);
   await connection.query(

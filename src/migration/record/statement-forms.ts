@@ -1,6 +1,6 @@
 /**
- * Which of a statement's values may be parameters: the server says so, by preparing it. Nothing is executed. What
- * it does not prepare is left out, for then it is not known that all data was found in it.
+ * Finds which of a statement's values may be parameters, by having the server prepare it. Nothing is executed. A
+ * statement that cannot be prepared is dropped, because it may still contain user data.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -9,7 +9,10 @@ import type { RecordedStatement } from '../lint/recording.ts';
 import type { SeenStatement } from './collection.ts';
 import { mayBeParameters, valuesOf, written, type Piece } from './normalise.ts';
 
-/** The statement as a recording has it, once for each of its kinds of values; none when the server refuses it. */
+/**
+ * Returns the statement in recording format, once for each distinct parameter list. Returns none if the server rejects
+ * it.
+ */
 export async function recordedForms(
   connection: Connection,
   { pieces, parameters, accounts }: SeenStatement,
@@ -22,7 +25,7 @@ export async function recordedForms(
   return [...different.values()].map((values) => ({ statement, parameters: values, seen: [...accounts] }));
 }
 
-/** Makes ready to ask: a table that is being changed makes nobody wait here. */
+/** Sets up the session, with a short lock timeout so that a table being altered blocks nothing here. */
 export async function beginAsking(connection: Connection): Promise<void> {
   await connection.query(
     `SET SESSION lock_wait_timeout = 1,
@@ -42,7 +45,7 @@ async function parametersOf(
   const values = valuesOf(pieces);
   const all = mayBeParameters(pieces);
   if (await isTaken(all)) return all;
-  // One that was not seen can be nothing else.
+  // A value that the log did not show can only be a parameter.
   const choice = values.map(({ parameter }) => parameter.type === 'unknown');
   if (!(await isTaken(choice))) return undefined;
   for (const index of choice.keys()) {

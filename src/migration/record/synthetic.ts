@@ -1,22 +1,22 @@
 /**
- * Made-up values in place of those that an application sends. Pure. What comes out is chosen from a few fixed
- * values by the kind of what goes in: nothing of a value but its kind, and how long it is to a power of two, is
- * in what stands for it. Only words that the schema itself has (members of ENUM and SET) stay.
+ * Generates synthetic replacements for the values that an application sends. Each is one of a few fixed values, and
+ * reveals only the original's kind and its length rounded down to a power of two. Only ENUM and SET members from the
+ * schema are kept. Pure.
  */
 
 import { literal } from '../lint/execute-text.ts';
 import type { Parameter } from '../lint/recording.ts';
 
-/** What stands for a value: as a parameter, and where the server takes none, as SQL. */
+/** A replacement value, as a parameter and as an SQL literal for places that allow no parameter. */
 export interface Synthetic {
   readonly parameter: Parameter;
   readonly inline: string;
 }
 
-/** The words of the schema that may stand for themselves, by what they are in lower case. */
+/** The schema's words that may be kept, by their lower-case form. */
 export type SchemaWords = ReadonlyMap<string, string>;
 
-/** From here on a text is a long one, in characters; and longer ones are made no longer than the second. */
+/** A string of at least `longText` characters has the type `text`. No replacement is longer than `longestText`. */
 const longText = 256;
 const longestText = 4_096;
 const longestBlob = 1_024;
@@ -28,7 +28,7 @@ const uuid = /^[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}$/i;
 const decimalText = /^-?\d+\.(?<fraction>\d+)$/;
 const jsonPath = /^\$(?:$|[.[])/;
 
-/** For a text, as it was sent. */
+/** Replaces a string. */
 export function syntheticText(text: string, words: SchemaWords): Synthetic {
   return (
     timeLike(text) ??
@@ -38,26 +38,26 @@ export function syntheticText(text: string, words: SchemaWords): Synthetic {
   );
 }
 
-/** For a number as it is written in SQL, without a sign. */
+/** Replaces an unsigned numeric literal. */
 export function syntheticNumber(text: string): Synthetic {
   if (/^\d+$/.test(text)) return integer(text);
   const fraction = /^\d*\.(?<fraction>\d*)$/.exec(text)?.groups?.['fraction'];
   return fraction === undefined ? of('double', '1e0') : of('decimal', decimal(fraction));
 }
 
-/** For a number of rows that is asked for: none, one or several. */
+/** Replaces a LIMIT value with zero, one or several. */
 export function syntheticRowCount(text: string): Synthetic {
   return of('int', Number(text) > 1 ? severalRows : Number(text));
 }
 
 const severalRows = 10;
 
-/** For bytes. */
+/** Replaces a binary value. */
 export function syntheticBytes(length: number): Synthetic {
   return of('blob', '61'.repeat(lengthClass(Math.min(length, longestBlob))));
 }
 
-/** For a value that the server's log does not show; that it is not known is told to whoever replays it. */
+/** Stands for a value that the general log does not show. Its type tells the replay that it is unknown. */
 export const unseen: Synthetic = of('unknown', null);
 
 function timeLike(text: string): Synthetic | undefined {
@@ -84,18 +84,18 @@ function documentLike(text: string): Synthetic | undefined {
     const parsed: unknown = JSON.parse(text);
     return of('json', Array.isArray(parsed) ? '[]' : '{}');
   } catch {
-    // It only begins like JSON.
+    // The text only starts like JSON.
     return undefined;
   }
 }
 
-/** A member of an ENUM or several of a SET, as the schema writes them. */
+/** Returns an ENUM member or a list of SET members in the schema's spelling. */
 function schemaText(text: string, words: SchemaWords): string | undefined {
   const members = text.split(',').map((member) => words.get(member.toLowerCase()));
   return members.includes(undefined) ? undefined : members.join(',');
 }
 
-/** What a search with LIKE begins and ends with stays. */
+/** Keeps a leading and a trailing LIKE wildcard. */
 function plainText(text: string): string {
   if (text === '') return '';
   const [first, last] = [text.startsWith('%') ? '%' : '', text.length > 1 && text.endsWith('%') ? '%' : ''];
@@ -103,12 +103,12 @@ function plainText(text: string): string {
   return rest === 0 ? `${first}${last}` : `${first}${'x'.repeat(lengthClass(rest))}${last}`;
 }
 
-/** The largest power of two that is not larger. */
+/** Rounds down to a power of two. */
 function lengthClass(length: number): number {
   return length <= 0 ? 0 : 2 ** Math.floor(Math.log2(Math.min(length, longestText)));
 }
 
-/** 0 stays: it says "none" more often than "so many". */
+/** Zero is kept, because it usually means "none" and not a quantity. */
 function integer(text: string): Synthetic {
   return of(text.length < 10 ? 'int' : 'bigint', /^0+$/.test(text) ? 0 : 1);
 }

@@ -1,8 +1,8 @@
 /**
- * What the statements that are to be run will do to the schema, found out on a shadow: from the whole
- * history of the set, begun with nothing, when that leads to the schema that the live database has;
- * otherwise (it was taken over, or changed by hand) from a copy of the live schema without its rows.
- * A shadow only adds knowledge: where there can be none, the reason is told, and the run goes on.
+ * Predicts what the pending statements will do to the schema, by a dry run on a shadow database. The shadow replays the
+ * set's whole history from an empty database if that produces the live schema. Otherwise (after an adoption or a manual
+ * change) it starts from a copy of the live schema without rows. The prediction is optional: if there can be no shadow,
+ * the reason is reported and the run continues.
  */
 
 import { reasonOf } from '../connect.ts';
@@ -23,42 +23,45 @@ import { RehearsedSteps } from './rehearsed-steps.ts';
 
 export interface Question extends Asked {
   readonly live: Schema;
-  /** What has been applied, in order; empty when the files don't tell. */
+  /** The applied statements in order. It is empty if the files do not show what was applied. */
   readonly applied: readonly Step[];
   readonly pending: readonly Step[];
-  /** What sets up the connection before the first that is pending. */
+  /** The statements that set up the session before the first pending one. */
   readonly settings: readonly Statement[];
 }
 
-/** What the shadow tells, step by step. It may still be at work: then it has to be ended. */
+/** The predictions, step by step. The dry run may still be in progress, so the caller must finish or abandon it. */
 export interface ForeseenSteps {
-  /** What is known of a step now. */
+  /** Returns a step's prediction if it is already available. */
   known(index: number): Rehearsed | undefined;
-  /** Waits until the step is known; none when it never will be. */
+  /** Waits for a step's prediction. Returns undefined if there will never be one. */
   at(index: number): Promise<Rehearsed | undefined>;
-  /** Waits for the shadow, so that what it tells is kept. @returns why it has not come to the end */
+  /**
+   * Waits for the dry run, so that its result is cached.
+   * @returns why it did not finish
+   */
   finish(): Promise<string | undefined>;
-  /** Ends it at once. */
+  /** Stops the dry run at once. */
   abandon(): Promise<void>;
 }
 
-/** An object of the live schema that is not what the history leads to. */
+/** An object of the live schema that differs from what the history produces. */
 export interface Drift extends ObjectDifference {
-  /** Version of the file that has made or changed it last, if one has. */
+  /** The version of the file that last created or changed it, if any. */
   readonly by?: string;
 }
 
 export type Foresight =
   | {
       readonly kind: 'known';
-      /** For each pending statement, from the first, as far as it can be found out. */
+      /** The predictions for the pending statements, as far as they can be determined. */
       readonly steps: ForeseenSteps;
-      /** Where the live schema is not what the history leads to. */
+      /** Where the live schema differs from what the history produces. */
       readonly drift: readonly Drift[];
     }
   | { readonly kind: 'unknown'; readonly reason: string };
 
-/** Finds out what the pending statements do. Rejects only when the signal ends it. */
+/** Predicts the effects of the pending statements. It rejects only if the signal is aborted. */
 export async function foresee(question: Question): Promise<Foresight> {
   const { signal } = question;
   try {
@@ -71,8 +74,8 @@ export async function foresee(question: Question): Promise<Foresight> {
 }
 
 /**
- * Where the live schema is not what the history of `applied` leads to. @throws Error when there can be no shadow, or when a
- * statement does something else there
+ * Returns where the live schema differs from what `applied` produces.
+ * @throws Error if there can be no shadow, or a statement behaves differently there
  */
 export async function historyDrift(question: Omit<Question, 'pending' | 'settings'>): Promise<Drift[]> {
   const { applied, live } = question;
@@ -84,7 +87,10 @@ export async function historyDrift(question: Omit<Question, 'pending' | 'setting
   throw new Error(openText(step, history.steps[open]));
 }
 
-/** Whether it is not known what an applied statement did: one that is no SQL here has been something else there. */
+/**
+ * Returns whether an applied statement's effect is unknown. A syntax error here means that it was read differently when
+ * it ran.
+ */
 export function isOpen({ after, error }: Rehearsed): boolean {
   return after === undefined || isSyntaxError(error);
 }
@@ -93,7 +99,7 @@ export function openText({ file, statement }: Step, rehearsed: Rehearsed | undef
   return `${file.file}:${statement.line} does not run on an empty database: ${rehearsed?.error ?? ''}`;
 }
 
-/** What differs from the end of a history. */
+/** Compares the live schema with the result of a history. */
 function driftFrom({ steps, end }: Rehearsal, applied: readonly Step[], live: Schema): Drift[] {
   const makers = new Map(
     steps.flatMap(({ changes }, index) =>
@@ -107,8 +113,8 @@ function driftFrom({ steps, end }: Rehearsal, applied: readonly Step[], live: Sc
 }
 
 /**
- * What each of `applied` does to a database that is empty before them, up to the first that fails and would have changed the
- * schema. @throws Error when there can be no shadow
+ * Returns the effect of each of `applied` on an initially empty database, up to the first failed schema change.
+ * @throws Error if there can be no shadow
  */
 export async function rehearsedHistory(
   question: Omit<Question, 'pending' | 'settings' | 'live'>,
@@ -131,15 +137,15 @@ async function fromHistoryOrCopy(question: Question, settings: LiveSettings): Pr
     : { kind: 'unknown', reason: 'the live schema could not be copied' };
 }
 
-/** A rehearsal that may still be going on. */
+/** A dry run that may still be in progress. */
 interface Rehearsing {
   readonly steps: RehearsedSteps;
-  /** Rejects when it could not be brought to its end. */
+  /** Rejects if the dry run could not finish. */
   readonly end: Promise<Rehearsal>;
   readonly abandon: () => void;
 }
 
-/** Begins to rehearse the history, unless what it does is known. */
+/** Starts a dry run of the history, unless its result is cached. */
 async function begin(question: Question, live: LiveSettings, steps: readonly Step[]): Promise<Rehearsing> {
   const known = await keptRehearsal(question, live, undefined, steps);
   if (known) return { steps: endedSteps(known), end: Promise.resolve(known), abandon: () => undefined };
@@ -157,7 +163,7 @@ async function begin(question: Question, live: LiveSettings, steps: readonly Ste
     }
   };
   const end = work();
-  // Who waits for the end hears of it.
+  // This prevents an unhandled rejection. A caller that awaits `end` still gets the error.
   end.catch(() => undefined);
   return { steps: told, end, abandon: () => abandoned.abort() };
 }
@@ -168,7 +174,7 @@ function endedSteps({ steps }: Rehearsal): RehearsedSteps {
   return ended;
 }
 
-/** The steps from `first` on. */
+/** Exposes the steps from `first` on. */
 function foreseen({ steps, end, abandon }: Rehearsing, first: number): ForeseenSteps {
   const finish = async (): Promise<string | undefined> => {
     try {
@@ -189,7 +195,7 @@ function foreseen({ steps, end, abandon }: Rehearsing, first: number): ForeseenS
   };
 }
 
-/** Only a history that runs to its end says what should be there. */
+/** Only a history that runs to its end defines the expected schema. */
 async function driftOf(question: Question, settings: LiveSettings, history: Rehearsal): Promise<Drift[]> {
   const { applied, live } = question;
   if (applied.length === 0 || history.steps.length <= applied.length) return [];

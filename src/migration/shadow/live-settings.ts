@@ -1,4 +1,4 @@
-/** What of the live server decides about how statements come out, so that the shadow can be given the same. */
+/** Reads the live server's settings that affect a statement's outcome, so that the shadow can use the same ones. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { readMigrators, userOf } from '../migrators.ts';
@@ -8,31 +8,31 @@ import { namesTimeZones, readTimeZone } from './live-time-zone.ts';
 
 export interface LiveSettings {
   readonly database: string;
-  /** Makes a database of the same name, character set and collation. */
+  /** The SQL that creates a database with the same name, character set and collation. */
   readonly createDatabase: string;
   /** The name of the migrator's account, without its host. */
   readonly user: string;
-  /** The host of the account, such as %. */
+  /** The host part of the account, such as %. */
   readonly host: string;
-  /** Such as 10.11.6-MariaDB-log. */
+  /** For example, 10.11.6-MariaDB-log. */
   readonly version: string;
-  /** Variables of the server to be started with, by name. */
+  /** The variables that the shadow is started with, by name. */
   readonly startOptions: Readonly<Record<string, string>>;
-  /** Further variables that are not as they come, by name. */
+  /** The other variables with non-default values, by name. */
   readonly differences?: Variables;
-  /** Such as Europe/Berlin; UTC without it. */
+  /** For example, Europe/Berlin. The default is UTC. */
   readonly timeZone?: string;
-  /** It knows time zones by name. */
+  /** The server knows time zones by name. */
   readonly namesTimeZones?: true;
-  /** Libraries that it has loaded for engines, types and functions of SQL, such as ha_archive.so. */
+  /** The plugin libraries for engines, types and functions that it has loaded, such as ha_archive.so. */
   readonly libraries?: readonly string[];
-  /** It is a node of Galera, on all of which nobody writes while a schema changes. */
+  /** The server is a Galera node, so a schema change blocks writes on all nodes. */
   readonly stopsCluster?: true;
-  /** Other accounts that have migrated the database, by name. */
+  /** The names of the other accounts that have migrated the database. */
   readonly migrators?: readonly string[];
 }
 
-/** Those that a server has to be started with, or whose defaults depend on its release. */
+/** The variables that must be set at startup, or whose defaults depend on the release. */
 const variables = [
   'character_set_server',
   'collation_server',
@@ -76,7 +76,7 @@ export async function readLiveSettings(connection: Connection, database: string)
   };
 }
 
-/** Plugins without which a statement is refused, or makes a table of another engine. */
+/** Returns the plugins without which a statement would fail, or would create a table with another engine. */
 async function readLibraries(connection: Connection): Promise<string[]> {
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT DISTINCT PLUGIN_LIBRARY AS name FROM information_schema.PLUGINS
@@ -87,8 +87,8 @@ async function readLibraries(connection: Connection): Promise<string[]> {
 }
 
 /**
- * Whether a schema change of this connection is made on all nodes of a Galera cluster at one point of its order of
- * writes (total order isolation): every later write, to any table and on any node, waits for its end.
+ * Returns whether this connection's schema changes use Galera's total order isolation. Every later write, to any table
+ * on any node, then waits until the change has finished.
  */
 export async function stopsCluster(connection: Connection): Promise<boolean> {
   const [rows] = await connection.query<RowDataPacket[]>(
@@ -98,7 +98,7 @@ export async function stopsCluster(connection: Connection): Promise<boolean> {
   return values.get('wsrep_on') === 'ON' && values.get('wsrep_osu_method') === 'TOI';
 }
 
-/** The first two numbers of a version, such as 10.11; two servers of one series treat schemas alike. */
+/** Returns the major and minor version, such as 10.11. Servers of the same series treat schemas alike. */
 export function seriesOf(version: string): string {
   return /^\d+\.\d+/.exec(version)?.[0] ?? version;
 }

@@ -1,11 +1,11 @@
 /**
- * In which time zone the live server is. It only tells an abbreviation (CET), so it is asked what some times are there. A
- * partition by UNIX_TIMESTAMP('2024-01-01'), say, is another one elsewhere.
+ * Detects the live server's time zone, which affects DDL such as a partition by UNIX_TIMESTAMP('2024-01-01'). The
+ * server reports only an abbreviation (CET), so the zone is inferred from how it converts some sample times.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 
-/** Summers and winters, and days on which only some parts of the world have summer time. */
+/** Summer and winter dates, and dates on which only some regions have daylight saving time. */
 export const asked = [
   '1975-07-01',
   '1990-01-15',
@@ -16,7 +16,7 @@ export const asked = [
   '2024-07-15',
 ].map((day) => `${day} 12:00:00`);
 
-/** A name that this process knows, such as Europe/Berlin. */
+/** Returns a zone name that this process knows, such as Europe/Berlin. */
 export async function readTimeZone(connection: Connection): Promise<string> {
   const times = asked.map((time) => `UNIX_TIMESTAMP('${time}')`).join(', ');
   const [rows] = await connection.query<RowDataPacket[][]>({
@@ -26,7 +26,7 @@ export async function readTimeZone(connection: Connection): Promise<string> {
   return zoneOf((rows[0] ?? []).map(Number));
 }
 
-/** Whether its tables of time zones are filled. */
+/** Returns whether the server's time zone tables are filled. */
 export async function namesTimeZones(connection: Connection): Promise<boolean> {
   const [[found]] = await connection.query<RowDataPacket[]>(
     "SELECT CONVERT_TZ('2000-01-01', '+00:00', 'Europe/Berlin') IS NOT NULL AS isKnown",
@@ -34,7 +34,7 @@ export async function namesTimeZones(connection: Connection): Promise<boolean> {
   return Number(found?.['isKnown']) === 1;
 }
 
-/** The first time zone in which the times that are asked for have been at these seconds since 1970; UTC when there is none. */
+/** Returns the first time zone in which the sample times equal these Unix timestamps, or UTC if there is none. */
 export function zoneOf(seconds: readonly number[]): string {
   const isRight = (timeZone: string): boolean => {
     const format = new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' });

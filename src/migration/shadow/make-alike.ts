@@ -1,9 +1,9 @@
-/** Gives a shadow that runs what the live server has. */
+/** Gives a running shadow the live server's plugins and variables. */
 
 import type { Connection } from 'mysql2/promise';
 import type { LiveSettings } from './live-settings.ts';
 
-/** What the shadow refuses it does not have: then the statements that need it are refused, too, and tell. */
+/** Errors are ignored. The statements that need a missing plugin or setting will fail and report it. */
 export async function makeAlike(
   connection: Connection,
   { libraries = [], differences = {} }: LiveSettings,

@@ -1,10 +1,10 @@
-/** Time zones that texts of SQL name: a shadow knows those alone, if the server knows any. Pure. */
+/** Finds the time zones that SQL text names. The shadow loads only those, and only if the live server has any. Pure. */
 
-/** Statements longer than this are data. */
+/** Longer statements are assumed to be data. */
 const mostCharacters = 20_000;
 const quotedName = /(['"])([A-Za-z][\w+-]*(?:\/[\w+-]+)*)\1/g;
 
-/** The time zones that are named in texts of SQL, and those of `names`, each once. */
+/** Returns the distinct time zones in `texts` and `names`. */
 export function timeZonesIn(texts: readonly string[], names: readonly unknown[] = []): string[] {
   const relevant = texts.filter((text) => text.length < mostCharacters && /time_zone|convert_tz/i.test(text));
   const found = relevant.flatMap((text) => [...text.matchAll(quotedName)].map(([, , name = '']) => name));

@@ -1,4 +1,4 @@
-/** Rehearsals on a shadow of their own, each made once: what one has found out is kept for the next who asks. */
+/** Performs each dry run on its own shadow, and caches the result. */
 import type { Connection } from 'mysql2/promise';
 import { findProgram } from '../../base/programs.ts';
 import type { ClockTimes } from '../clock-times.ts';
@@ -12,30 +12,32 @@ import { cacheKey, keepRehearsal, readRehearsal } from './rehearsal-cache.ts';
 import { dumpSchema, loadSchema } from './schema-dump.ts';
 import { withShadow } from './with-shadow.ts';
 
-/** Where a shadow may be made. */
+/** Where a shadow may be created. */
 export interface ShadowSettings {
   readonly temporary: string;
-  /** Where programs are looked for, as in PATH. */
+  /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
-  /** A folder for what has been found out; without it every time is the first. */
+  /** The folder for cached results. Without it nothing is cached. */
   readonly cache?: string;
 }
 
-/** What a rehearsal needs to know, besides its steps. */
+/** The inputs of a dry run, apart from its steps. */
 export interface Asked {
   readonly shadow: ShadowSettings;
-  /** The live database. It is only read. */
+  /** A connection to the live database, which is only read. */
   readonly connection: Connection;
   readonly database: string;
   readonly session: SessionSettings;
-  /** When files of the history were applied that depend on it. */
+  /** When the history's time-dependent files were applied. */
   readonly times?: ClockTimes;
-  /** What sets up the connection before the first step, on a copy of the live schema. */
+  /** The statements that set up the session before the first step, on a copy of the live schema. */
   readonly settings?: readonly Statement[];
   readonly signal: AbortSignal;
 }
 
-/** A rehearsal from nothing, or from a copy of the live schema with the fingerprint `base`. */
+/**
+ * Returns a dry run that starts from an empty database, or from a copy of the live schema with the fingerprint `base`.
+ */
 export async function rehearseOnce(
   question: Asked,
   live: LiveSettings,
@@ -125,7 +127,7 @@ export async function performRehearsal(
   return await performRehearsal(asked, live, { fromCopy, settings, steps, thorough: true });
 }
 
-/** @throws Error when there is no server program for a shadow of this server */
+/** @throws Error if no mariadbd of the live server's series is installed */
 async function requireServer({ searchPath }: ShadowSettings, { version }: LiveSettings): Promise<void> {
   const program = findProgram('mariadbd', searchPath);
   if (program === undefined) throw new Error('mariadbd is not installed beside the migrator');

@@ -1,6 +1,6 @@
 /**
- * Rehearsals on the disk, each under a hash of all that it depends on. Made with mode 0600 in a folder of
- * mode 0700; one that can't be read is made anew. The oldest go when there are too many.
+ * Caches dry runs on disk, each under a hash of all its inputs. Files have mode 0600 in a folder with mode 0700. An
+ * unreadable entry is recomputed, and the oldest are evicted when there are too many.
  */
 
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
@@ -8,16 +8,16 @@ import { join } from 'node:path';
 import { sha256 } from '../../base/digest.ts';
 import type { Rehearsal } from './rehearsal.ts';
 
-/** Changes with the format and with what a fingerprint is made of. */
+/** Increment this when the file format or the content of a fingerprint changes. */
 const format = 2;
 const mostRehearsals = 50;
 
-/** The name of what was made from `parts`, which JSON can hold. */
+/** Returns the cache key for `parts`, which must be serializable as JSON. */
 export function cacheKey(parts: unknown): string {
   return sha256(JSON.stringify([format, parts]));
 }
 
-/** The rehearsal of this name; none when there is none or it can't be read. */
+/** Returns the cached dry run, or undefined if it is missing or unreadable. */
 export async function readRehearsal(folder: string, key: string): Promise<Rehearsal | undefined> {
   try {
     const { steps, end } = JSON.parse(await readFile(fileOf(folder, key), 'utf8')) as {
@@ -26,12 +26,12 @@ export async function readRehearsal(folder: string, key: string): Promise<Rehear
     };
     return { steps, end: new Map(end) };
   } catch {
-    // Not there, cut off or not ours: a cache may always miss.
+    // A missing, truncated or foreign file is just a cache miss.
     return undefined;
   }
 }
 
-/** Keeps it. A full or read-only disk is no reason to stop: then nothing is kept. */
+/** Stores a dry run. A full or read-only disk is not an error, and nothing is cached then. */
 export async function keepRehearsal(folder: string, key: string, { steps, end }: Rehearsal): Promise<void> {
   const path = fileOf(folder, key);
   const unfinished = `${path}.${process.pid}`;

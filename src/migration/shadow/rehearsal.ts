@@ -1,7 +1,6 @@
 /**
- * Runs statements on the shadow, one after the other as the migrator does, and writes down what each does to
- * the schema. The server itself tells what a statement was: by its counters of executed commands (Com_…),
- * which also count what a routine runs.
+ * The dry run: runs statements on the shadow one by one, as the migrator would, and records what each does to the
+ * schema. The server's command counters (Com_…) show what kind of statement it was, and also count what a routine runs.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -20,7 +19,7 @@ import { commandCounts, RehearsedFiles, type CommandCounts } from './rehearsed-f
 import { SchemaReader } from './schema-reader.ts';
 import { shareFile } from './tablespace.ts';
 
-/** One statement in its place. */
+/** A statement with its file. */
 export interface Step {
   readonly file: MigrationFile;
   readonly statement: Statement;
@@ -28,50 +27,56 @@ export interface Step {
 
 /** What one statement did on the shadow. */
 export interface Rehearsed {
-  /** Fingerprint of the schema before it. */
+  /** The schema fingerprint before the statement. */
   readonly before: string;
-  /** And after it; none when it failed in a way that leaves open what it would do on the live server. */
+  /**
+   * The fingerprint after it. It is absent if the statement failed in a way that leaves its effect on the live server
+   * unknown.
+   */
   readonly after?: string;
-  /** It was one schema change and nothing else. */
+  /** The statement was exactly one schema change. */
   readonly isSingle: boolean;
   readonly changes: SchemaChange;
-  /** Of what alters a table: whether it writes none of its rows and no index; where that was asked. */
+  /** For an ALTER TABLE, whether it rewrites no rows and builds no index. It is set only if that was checked. */
   readonly isInstant?: boolean;
-  /** What the server said when it refused the statement. */
+  /** The server's error, if the statement failed. */
   readonly error?: string;
 }
 
 export interface Rehearsal {
-  /** One for each step, up to and with the first whose outcome is open. */
+  /** One result per step, up to and including the first with an unknown outcome. */
   readonly steps: readonly Rehearsed[];
-  /** The schema after the last of them. */
+  /** The schema after the last of those steps. */
   readonly end: Schema;
 }
 
 export interface Stage {
   readonly shadow: ShadowServer;
   readonly database: string;
-  /** Of the live connection; see connect.ts. */
+  /** The settings of the live connection. See connect.ts. */
   readonly session: SessionSettings;
   readonly signal: AbortSignal;
-  /** The accounts that have migrated the live database; see migrators.ts. */
+  /** The accounts that have migrated the live database. See migrators.ts. */
   readonly migrators?: readonly string[];
-  /** When files were applied that depend on it. */
+  /** When the time-dependent files were applied. */
   readonly times?: ClockTimes;
-  /** Finds out what is instant. */
+  /** Whether to check which changes are instant. */
   readonly asksInstant?: boolean;
 }
 
-/** How long one statement may take on the shadow, where tables are empty or small, in s; the machine may be slow. */
+/** The timeout of one statement on the shadow, in seconds. Its tables are small, but the machine may be slow. */
 const statementSeconds = 600;
-/** How long it may wait for a lock, which nobody else has there, in s. */
+/** The lock timeout, in seconds. No other session holds locks on the shadow. */
 const lockSeconds = 60;
 
-/** How long a connection may be silent, in s: the shadow ends with this process, which a busy machine may leave without its turn. */
+/**
+ * The idle timeout, in seconds. It is long because a busy machine may starve this process, and the shadow exits with it
+ * anyway.
+ */
 const patientSeconds = 86_400;
 
 const settingCommand = 'set_option';
-/** Commands that change data at most. */
+/** Commands that change no schema. */
 const dataCommands = new Set([
   'delete',
   'delete_multi',
@@ -86,7 +91,7 @@ const dataCommands = new Set([
   'update',
   'update_multi',
 ]);
-/** Commands that run others, which are counted too. */
+/** Commands that run other commands, which are counted too. */
 const frames = new Set([
   'call_procedure',
   'compound_sql',
@@ -95,19 +100,20 @@ const frames = new Set([
   'execute_sql',
   'prepare_sql',
 ]);
-/** Ours, not the statement's; an admin command is a question whether the server is there. */
+/** Commands that the dry run itself sends. An admin command is a keepalive ping. */
 const ownCommands = new Set(['admin_commands', 'begin', 'commit', 'rollback', 'show_status']);
 
 export interface RehearsalOptions {
   readonly settings?: readonly Statement[];
   readonly thorough?: boolean;
-  /** Hears of each step as soon as it is known. */
+  /** Called with each step's result as soon as it is known. */
   readonly told?: (step: Rehearsed) => void;
 }
 
 /**
- * Runs `steps` in order; `settings` are statements to run before them, for the connection only. Reads the whole
- * schema after each statement when `thorough`. @returns none when what was read otherwise is not the whole truth
+ * Runs `steps` in order, after the session statements in `settings`. With `thorough` it reads the whole schema after
+ * each statement.
+ * @returns undefined if incremental schema reading missed a change
  */
 export async function rehearse(
   stage: Stage,
@@ -167,7 +173,7 @@ interface Seen {
 
 function judge(executed: Executed, { schema, before, now }: Seen): Rehearsed {
   const { commands, error, isInstant } = executed;
-  // What a routine or a schema change would have done without its failure is not known.
+  // It is unknown what a routine or a schema change would have done if it had not failed.
   const isOpen = error !== undefined && !commands.every(([name]) => dataCommands.has(name));
   if (isOpen) return { before, isSingle: false, changes: [], error };
   const changes = schemaDifference(now, schema);
@@ -188,15 +194,15 @@ function changesNoSchema({ commands }: Executed): boolean {
 }
 
 interface Executed {
-  /** The counters after it. */
+  /** The counters after the statement. */
   readonly counts: CommandCounts;
-  /** Each command that the server counted, with how often. */
+  /** Each command that the server counted, with its count. */
   readonly commands: readonly (readonly [name: string, count: number])[];
   readonly error?: string;
   readonly isInstant?: boolean;
 }
 
-/** Runs it; where it is asked what is instant, a table is altered in that way if it can be. */
+/** Runs a statement. With `asksInstant`, an ALTER TABLE is first tried with the instant algorithm. */
 async function executeStep(
   { stage, connection, counts }: { stage: Stage; connection: Connection; counts: CommandCounts },
   sql: string,
@@ -207,11 +213,11 @@ async function executeStep(
     const chosen = chosenAlgorithm(sql);
     return { ...instant, isInstant: chosen === undefined || chosen === 'INSTANT' };
   }
-  // Refused before anything was done, or to be refused again.
+  // The instant attempt failed before changing anything. Any other error will occur again.
   return { ...(await execute(connection, sql, instant.counts)), isInstant: false };
 }
 
-/** As on the live server; see ignored-space.ts. */
+/** Retries without IGNORE_SPACE, as on the live server. See ignored-space.ts. */
 async function executeEitherWay(
   connection: Connection,
   sql: string,
@@ -226,7 +232,7 @@ async function executeEitherWay(
   return { ...again, counts: await commandCounts(connection) };
 }
 
-/** `counted` are the counters before it. */
+/** @param counted the counters before the statement */
 async function execute(connection: Connection, sql: string, counted: CommandCounts): Promise<Executed> {
   let error: string | undefined;
   try {

@@ -1,6 +1,6 @@
 /**
- * The session in which statements are rehearsed, for each file as the live server has it; and the server's counters of
- * executed commands in it, which a reset begins anew.
+ * Gives each file of a dry run the same session that it has on the live server, and tracks the session's command
+ * counters, which a reset clears.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -9,14 +9,14 @@ import { restoreSession, type SessionSettings } from '../connect.ts';
 import type { MigrationFile, Statement } from '../migration-set.ts';
 import { chooseWholeTable } from './whole-table.ts';
 
-/** How often each command was executed in a session, by the end of its name (Com_…). */
+/** How many times each command was executed in a session, by its name without `Com_`. */
 export type CommandCounts = ReadonlyMap<string, number>;
 
 export class RehearsedFiles {
   readonly #connection: Connection;
   readonly #session: SessionSettings;
   readonly #times: ClockTimes;
-  /** To be run before the first file, for the connection only. */
+  /** The session statements to run before the first file. */
   readonly #settings: readonly Statement[];
   #file: MigrationFile | undefined;
   #isClean = false;
@@ -33,7 +33,10 @@ export class RehearsedFiles {
     this.#settings = settings;
   }
 
-  /** To be called before each statement of `file`. @returns the counters */
+  /**
+   * Call it before each statement of `file`.
+   * @returns the counters
+   */
   async enter(file: MigrationFile): Promise<CommandCounts> {
     if (file === this.#file) return this.#counts;
     const first = this.#file ? [] : this.#settings;
@@ -45,7 +48,7 @@ export class RehearsedFiles {
     return this.#counts;
   }
 
-  /** To be told of each statement whether it may have left something in the session, and the counters after it. */
+  /** Call it after each statement, with whether it may have left session state and with the new counters. */
   ran(leavesTraces: boolean, counts: CommandCounts): void {
     this.#isClean &&= !leavesTraces;
     this.#counts = counts;
@@ -60,7 +63,7 @@ export class RehearsedFiles {
     await this.#connection.query('SET ROLE NONE');
     await restoreSession(this.#connection, this.#session);
     if (at !== undefined) await this.#connection.query('SET SESSION timestamp = ?', [at]);
-    // A role, say, need not be here.
+    // Errors are ignored because the shadow may lack something, such as a role.
     for (const { sql } of first) await this.#connection.query(sql).catch(() => undefined);
     if (backfill) await chooseWholeTable(this.#connection, backfill);
     return commandCounts(this.#connection);

@@ -1,4 +1,4 @@
-/** What the shadow tells of statements, one after the other, to be asked for while it is still at work. */
+/** The results of a dry run, which can be read while it is still in progress. */
 
 import type { Rehearsed } from './rehearsal.ts';
 
@@ -8,7 +8,7 @@ export class RehearsedSteps {
   #grown = Promise.withResolvers<undefined>();
   #isEnded = false;
 
-  /** Begins with what is known already. */
+  /** @param known the results that are already available */
   constructor(known: readonly Rehearsed[] = []) {
     this.#steps = [...known];
   }
@@ -19,18 +19,18 @@ export class RehearsedSteps {
     this.#grown = Promise.withResolvers();
   }
 
-  /** Nothing more will come. */
+  /** Signals that no more results will come. */
   end(): void {
     this.#isEnded = true;
     this.#ended.resolve(undefined);
   }
 
-  /** What is known of a step now. */
+  /** Returns a step's result if it is already available. */
   known(index: number): Rehearsed | undefined {
     return this.#steps[index];
   }
 
-  /** Waits until the step is known; none when it never will be. */
+  /** Waits for a step's result. Returns undefined if there will never be one. */
   async at(index: number): Promise<Rehearsed | undefined> {
     while (this.#steps[index] === undefined && !this.#isEnded)
       await Promise.race([this.#grown.promise, this.#ended.promise]);

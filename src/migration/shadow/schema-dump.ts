@@ -1,7 +1,6 @@
 /**
- * A database's schema as SQL that makes it anew, without rows: what SHOW CREATE says of each object, in an
- * order in which the server takes them. Objects that another one may need come first; what fails because
- * something is not there yet is tried again.
+ * Dumps a database's schema without rows, using SHOW CREATE, and loads it again. Objects that others may depend on come
+ * first, and an object that fails because of a missing dependency is retried.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -10,20 +9,20 @@ import { reasonOf } from '../connect.ts';
 import { rightToShow } from '../unseen.ts';
 import { ownTables, quoted } from '../own-tables.ts';
 
-/** One object; `settings` are what the session has to have when it is made. */
+/** One object. `settings` are the session settings that are needed to create it. */
 export interface DumpedObject {
   readonly name: string;
-  /** None when the account may not see it. */
+  /** Absent if the account may not see the definition. */
   readonly sql?: string;
-  /** The right that it needs to be seen. */
+  /** The privilege that is needed to see it. */
   readonly right: string;
   readonly settings: Readonly<Record<string, string>>;
 }
 
 interface Kind {
-  /** As in SHOW CREATE. */
+  /** The keyword for SHOW CREATE. */
   readonly kind: string;
-  /** Names of all of the kind in a database. */
+  /** The query for the names of all objects of this kind in a database. */
   readonly names: string;
   /** The column of SHOW CREATE that has the statement. */
   readonly column: string;
@@ -81,7 +80,7 @@ export async function dumpSchema(connection: Connection, database: string): Prom
 
 const deniedErrors = new Set([1044, 1142, 1227, 1305]);
 
-/** What the server answers; nothing when it refuses to. */
+/** Returns the result of SHOW CREATE, or an empty row if access is denied. */
 async function show(connection: Connection, sql: string): Promise<Readonly<Record<string, unknown>>> {
   try {
     const [[row = {}]] = await connection.query<RowDataPacket[]>(sql);
@@ -92,7 +91,10 @@ async function show(connection: Connection, sql: string): Promise<Readonly<Recor
   }
 }
 
-/** Makes the objects. @returns what could not be made, with the reason */
+/**
+ * Creates the objects.
+ * @returns a message for each one that could not be created
+ */
 export async function loadSchema(
   connection: Connection,
   objects: readonly DumpedObject[],

@@ -1,14 +1,14 @@
-/** Follows the schema of the shadow from statement to statement and reads no more than may have changed. */
+/** Tracks the shadow's schema from statement to statement, and rereads only what may have changed. */
 
 import type { Connection } from 'mysql2/promise';
 import { fingerprintOf, readSchema, readTouched, type Schema } from '../fingerprint.ts';
 import { readStamps, touchedBy, type Stamps } from './touched.ts';
 
 export interface ReaderPlace {
-  /** Takes several statements at once. */
+  /** The connection must allow multiple statements. */
   readonly connection: Connection;
   readonly database: string;
-  /** Where the server has the files of the database; without it everything is read every time. */
+  /** The database's folder on the server. Without it the whole schema is read every time. */
   readonly folder?: string;
   /** The accounts that have migrated the live database. */
   readonly migrators: readonly string[];
@@ -25,7 +25,7 @@ export class SchemaReader {
     this.#stamps = stamps;
   }
 
-  /** Begins with the schema that is there. */
+  /** Starts from the current schema. */
   static async begin(place: ReaderPlace): Promise<SchemaReader> {
     const stamps = stampsOf(place);
     return new SchemaReader(place, await readAll(place), stamps);
@@ -35,7 +35,7 @@ export class SchemaReader {
     return this.#known;
   }
 
-  /** The schema after a statement that executed `commands`; see rehearsal.ts. */
+  /** Returns the schema after a statement that executed `commands`. See rehearsal.ts. */
   async after(commands: readonly string[]): Promise<Schema> {
     const { connection, database, folder, migrators } = this.#place;
     const now = stampsOf(this.#place);
@@ -50,7 +50,7 @@ export class SchemaReader {
     return this.#known;
   }
 
-  /** Whether all that was read is what the server says of the whole schema. */
+  /** Returns whether the incrementally read schema matches a full read. */
   async isRight(): Promise<boolean> {
     return fingerprintOf(await readAll(this.#place)) === fingerprintOf(this.#known);
   }

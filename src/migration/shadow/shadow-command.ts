@@ -1,12 +1,12 @@
-/** How the process of a shadow is started. */
+/** Builds the command line of a shadow server and starts it. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import type { LiveSettings } from './live-settings.ts';
 
-/** Small, and nothing has to survive it. */
+/** The shadow is small, and its data need not be durable. */
 const settings = [
   '--skip-networking',
-  // From 11.4 on a server makes a certificate at each start, which takes seconds.
+  // From 11.4 on a server generates a certificate at each start, which takes seconds.
   '--skip-ssl',
   '--skip-log-bin',
   '--skip-slave-start',
@@ -17,13 +17,13 @@ const settings = [
   '--innodb-log-buffer-size=2M',
   '--innodb-data-file-path=ibdata1:1M:autoextend',
   '--innodb-temp-data-file-path=ibtmp1:1M:autoextend',
-  // So many MB at once; tables may share it, see tablespace.ts.
+  // The system tablespace grows by this many MB at a time. Tables may share it (see tablespace.ts).
   '--innodb-autoextend-increment=8',
   '--innodb-flush-method=nosync',
   '--innodb-flush-log-at-trx-commit=0',
   '--innodb-doublewrite=OFF',
   '--sync-frm=OFF',
-  // The logs of schema changes and of Aria, which each of them would wait for several times.
+  // This skips syncing the DDL and Aria logs, which each schema change would wait for several times.
   '--loose-debug-no-sync',
   '--innodb-buffer-pool-dump-at-shutdown=OFF',
   '--innodb-buffer-pool-load-at-startup=OFF',
@@ -51,9 +51,9 @@ export function socketOf(folder: string): string {
   return join(folder, 's');
 }
 
-/** The child dies with this process (and not only with its own parent's good will). */
+/** Spawns a child that the kernel kills when this process exits. */
 export function spawnBound({ program, args, timeZone }: ServerCommand): ChildProcess {
-  // Of the surroundings only what it takes to find programs and libraries.
+  // The child gets only the variables that it needs to find programs and libraries.
   const { PATH, LD_LIBRARY_PATH } = process.env;
   const env = { PATH, TZ: timeZone, ...(LD_LIBRARY_PATH === undefined ? {} : { LD_LIBRARY_PATH }) };
   const command = ['--pdeathsig', 'KILL', program, ...args];
@@ -73,7 +73,7 @@ export async function bootstrap(
   const child = spawnBound(command);
   const kill = (): void => void child.kill('SIGKILL');
   signal.addEventListener('abort', kill, { once: true });
-  // It may end before it has read all: its exit code tells.
+  // It may exit before it has read all input, which its exit code then reports.
   child.stdin?.on('error', () => undefined).end(input);
   try {
     const code = await new Promise<number | null>((resolve, reject) => {

@@ -1,8 +1,8 @@
 /**
- * The shadow: a throwaway mariadbd beside the migrator, on which migrations are tried before they run on the
- * live server. It has a folder of its own with mode 0700, listens on a Unix socket in it and on no network,
- * writes nothing durably, loads no plugins but the live server's, and can read no file outside its folder. It dies with this
- * process, however that ends; a folder that a killed process has left is removed by the next shadow.
+ * The shadow is a throwaway mariadbd beside the migrator, on which migrations get a dry run before they run on the live
+ * server. It has its own folder with mode 0700, listens only on a Unix socket in that folder, writes nothing durably,
+ * loads only the live server's plugins, and can read no file outside its folder. It dies with this process, whatever
+ * the cause, and the next shadow removes any folder that is left behind.
  */
 
 import type { ChildProcess } from 'node:child_process';
@@ -20,37 +20,46 @@ import { argumentsOf, bootstrap, socketOf, spawnBound, type ServerCommand } from
 import { systemTables } from './system-tables.ts';
 
 export interface ShadowOptions {
-  /** Where its folder is made; on a file system with 200 MB left. */
+  /** The parent of its folder. The file system needs 200 MB of free space. */
   readonly temporary: string;
-  /** Where programs are looked for, as in PATH. */
+  /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
-  /** What of the live server decides about how a schema comes out. */
+  /** The live server's settings that affect the resulting schema. */
   readonly live: LiveSettings;
-  /** Those that statements name, besides that of the server; they are there if the live server has any. */
+  /** The time zones that statements name, besides the server's own. They are loaded only if the live server has any. */
   readonly timeZones?: readonly string[];
   readonly signal: AbortSignal;
 }
 
 export interface ShadowServer extends AsyncDisposable {
-  /** A connection to its copy of the database, as the migrator's user, who may do everything there. */
+  /** Connects to the shadow's database as the migrator's user, which has all privileges there. */
   connect(options?: { multipleStatements: boolean }): Promise<Connection>;
-  /** How it ended by itself, such as SIGKILL, with what it has logged; none while it runs. To be asked when a connection is lost. */
+  /**
+   * Returns how the server exited, such as SIGKILL, with its logged errors, or undefined while it runs. Call it after a
+   * lost connection.
+   */
   ending(): Promise<string | undefined>;
-  /** To be called when a statement has failed there. Throws `OperationError` when its disk is full, which may be why. */
+  /**
+   * Call it after a statement has failed.
+   * @throws OperationError if the disk is full, which may be the cause
+   */
   requireRoom(): Promise<void>;
-  /** Ends it at once: what runs there rejects. */
+  /** Kills the server, so that running queries reject. */
   kill(): void;
-  /** The folder with the files of its database; none when there are several databases. */
+  /** Returns the folder with the database's files, or undefined if there are several databases. */
   databaseFolder(): Promise<string | undefined>;
 }
 
-/** How long the system tables and the start may take on a busy machine, in ms; a second is usual. */
+/**
+ * The timeout for creating the system tables and starting, in ms. It usually takes a second, but the machine may be
+ * busy.
+ */
 const startTimeoutMs = 60_000;
 const pollMs = 15;
-/** How long its process may outlive its sockets, in ms. */
+/** How long the process may outlive its sockets, in ms. */
 const endingMs = 2_000;
 
-/** With less it can't even lengthen its files. */
+/** With less free space than this, the server cannot even extend its files. */
 const leastBytes = 16 * 2 ** 20;
 
 function noRoomIn(folder: string): string {
@@ -58,8 +67,8 @@ function noRoomIn(folder: string): string {
 }
 
 /**
- * Starts one. Throws `UserError` when mariadbd is not installed, `OperationError` when it does not start.
- * The caller disposes of it.
+ * Starts a shadow, which the caller must dispose of.
+ * @throws UserError if mariadbd is not installed, and OperationError if it does not start
  */
 export async function startShadow(options: ShadowOptions): Promise<ShadowServer> {
   const { temporary, searchPath, live, timeZones = [] } = options;
@@ -90,7 +99,7 @@ export async function startShadow(options: ShadowOptions): Promise<ShadowServer>
   }
 }
 
-/** And what engines keep for themselves, such as #rocksdb. */
+/** The system databases, and the private folders of engines, such as #rocksdb. */
 const systemFolder = /^(?:#.*|mysql|performance_schema|sys|test)$/;
 
 class ShadowProcess implements ShadowServer {
@@ -126,7 +135,7 @@ class ShadowProcess implements ShadowServer {
     }
   }
 
-  /** False while it does not listen yet. */
+  /** Returns false while the server is not listening yet. */
   async #makeDatabase(): Promise<boolean> {
     try {
       const connection = await this.#open({});
@@ -159,7 +168,7 @@ class ShadowProcess implements ShadowServer {
   async ending(): Promise<string | undefined> {
     const child = this.#child;
     if (!child) return undefined;
-    // Its sockets are closed before it is seen to have ended.
+    // Its sockets close before its exit is reported.
     for (let waited = 0; isRunning(child) && waited < endingMs; waited += pollMs) await sleep(pollMs);
     if (isRunning(child)) return undefined;
     return (
@@ -184,7 +193,7 @@ class ShadowProcess implements ShadowServer {
       charset: 'utf8mb4',
       ...options,
     });
-    // A lost connection fails the query that runs, or the next one.
+    // A lost connection also fails the running or the next query, which handles it.
     connection.on('error', () => undefined);
     keepAlive(connection);
     return connection;
@@ -230,7 +239,7 @@ async function lastLines(path: string): Promise<string> {
       await file.close();
     }
   } catch {
-    // No log: the cause says what there is to say.
+    // Without a log, the error's cause is all there is to report.
     return '';
   }
 }

@@ -1,4 +1,4 @@
-/** What a shadow is born with: the tables of the server itself, the migrator's accounts and time zones. */
+/** Generates a shadow's bootstrap SQL: the system tables, the migrator's accounts and time zones. */
 import { access, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { OperationError } from '../../base/errors.ts';
@@ -7,12 +7,12 @@ import { timeZoneTables } from '../../database/time-zones/zone-tables.ts';
 import type { LiveSettings } from './live-settings.ts';
 import { timeZonesIn } from './named-time-zones.ts';
 
-/** Where a Debian package, and one of MariaDB's own, keep the SQL of the system tables, beside the program. */
+/** Where Debian's and MariaDB's packages keep the SQL for the system tables, relative to the program. */
 const shareFolders = ['../share/mysql', '../share/mariadb', '../share'];
-/** From 11.0 on, and before. */
+/** The file's name from 11.0 on, and before that. */
 const systemTableFiles = ['mariadb_system_tables.sql', 'mysql_system_tables.sql'];
 
-/** One statement a line, as the server's bootstrap mode reads them: the system tables and the migrator's accounts. */
+/** Returns the SQL with one statement per line, as the server's bootstrap mode expects. */
 export async function systemTables(
   program: string,
   { user, host, namesTimeZones, differences = {} }: LiveSettings,
@@ -32,7 +32,7 @@ async function systemTableFile(program: string): Promise<string> {
   for (const file of folders.flatMap((folder) => systemTableFiles.map((name) => join(folder, name)))) {
     const found = await access(file).then(
       () => true,
-      // Not there: it is in another of the folders.
+      // The file may be in one of the other folders.
       () => false,
     );
     if (found) return file;
@@ -40,7 +40,7 @@ async function systemTableFile(program: string): Promise<string> {
   throw new OperationError(`the file ${systemTableFiles.join(' or ')} is not beside ${program}`);
 }
 
-/** No password: whoever may reach the socket is this user. */
+/** The account has no password, because only this OS user can reach the socket. */
 const allRights =
   '{"access":18446744073709551615,"plugin":"mysql_native_password","authentication_string":""}';
 

@@ -1,6 +1,6 @@
 /**
- * Keeps the tables of a shadow in one file in place of one each: making and syncing the files is most of the time that a
- * long history takes. Only a few options of tables need a file of their own.
+ * Keeps a shadow's tables in one shared tablespace, because creating and syncing a file per table takes most of the
+ * time of a long history. Only a few table options need a separate file.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -9,18 +9,21 @@ import { refusalNumber } from '../../database/server-error.ts';
 const needsOwnFile =
   /\b(?:ROW_FORMAT\s*=?\s*COMPRESSED|KEY_BLOCK_SIZE|PAGE_COMPRESS\w*|ENCRYPT\w*|TABLESPACE|(?:DATA|INDEX)\s+DIRECTORY|\w*FILE_PER_TABLE)\b/i;
 
-/** Whether all that `statements` make can be in one file; also where they only mention such an option it can't. Pure. */
+/**
+ * Returns whether all tables that `statements` create can share one file. Any mention of such an option prevents it.
+ * Pure.
+ */
 export function canShareFile(statements: readonly string[]): boolean {
   return !statements.some((sql) => needsOwnFile.test(sql));
 }
 
-/** To be called before `statements` run there; tables that are there already stay where they are. */
+/** Call it before `statements` run. Existing tables stay where they are. */
 export async function shareFile(connection: Connection, statements: readonly string[]): Promise<void> {
   if (!canShareFile(statements)) return;
   try {
     await connection.query('SET GLOBAL innodb_file_per_table = OFF');
   } catch (error) {
-    // A later series may not have it any more: then it only takes longer.
+    // A later series may remove this variable, which only makes the dry run slower.
     refusalNumber(error);
   }
 }

@@ -1,8 +1,7 @@
 /**
- * What a statement may have changed in the schema of the shadow, told by the commands that the server counted and
- * by the files of the database: every table, sequence and view has a definition in a file `name.frm`, every table
- * with triggers one in `name.TRG`, and whatever changes them writes the file anew. Where that does not tell, the
- * whole schema has to be read.
+ * Finds what a statement may have changed in the shadow's schema, from the server's command counters and the database's
+ * files. Every table, sequence and view is defined in `name.frm`, a table's triggers in `name.TRG`, and any change
+ * rewrites the file. If that is inconclusive, the whole schema must be read.
  */
 
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
@@ -10,7 +9,7 @@ import { join } from 'node:path';
 import { errorCode } from '../../base/errors.ts';
 import type { Touched } from '../fingerprint.ts';
 
-/** Commands that change definitions in files only. */
+/** Commands that change only file-based definitions. */
 const tableCommands = new Set([
   'alter_table',
   'create_index',
@@ -35,17 +34,17 @@ const routineCommands = new Set([
   'drop_procedure',
 ]);
 
-/** File systems count time in steps of up to 10 ms: a file this young may change and look the same. */
+/** File timestamps have a resolution of up to 10 ms, so a file this new may change without appearing to. */
 const youngMs = 25;
 
-/** The files of a database at one moment. */
+/** A snapshot of the metadata of a database's files. */
 export interface Stamps {
   readonly takenAt: number;
-  /** By file name. */
+  /** The metadata by file name. */
   readonly files: ReadonlyMap<string, { readonly stamp: string; readonly changedAt: number }>;
 }
 
-/** Reads what the files of a database's folder look like; in microseconds, so it does not wait for a thread. */
+/** Reads the metadata of the files in a database's folder. It is synchronous because it takes only microseconds. */
 export function readStamps(folder: string): Stamps {
   const takenAt = Date.now();
   const files = new Map<string, { stamp: string; changedAt: number }>();
@@ -57,7 +56,7 @@ export function readStamps(folder: string): Stamps {
   return { takenAt, files };
 }
 
-/** What `commands` have touched between two moments; none when that is not known. */
+/** Returns what `commands` changed between two snapshots, or undefined if that cannot be determined. */
 export function touchedBy(
   folder: string,
   commands: readonly string[],
@@ -65,7 +64,8 @@ export function touchedBy(
 ): Touched | undefined {
   if (!commands.every((name) => tableCommands.has(name) || routineCommands.has(name))) return undefined;
   const files = changedFiles(before, after);
-  // The server writes other letters as codes behind an @, and some engines keep the definition in a file of their own.
+  // The server encodes special characters in file names with @, and some engines keep the definition in their own
+  // files.
   const isElsewhere =
     !files.some((name) => looksOther(name, before, after)) &&
     commands.some((name) => tableCommands.has(name));
@@ -96,7 +96,7 @@ function looksOther(name: string, before: Stamps, after: Stamps): boolean {
 
 const viewMark = 'TYPE=VIEW';
 
-/** The definition of a view is a text, that of a table is not. */
+/** A view's definition file is text, and a table's is binary. */
 function isView(folder: string, name: string): boolean {
   try {
     const file = openSync(join(folder, `${name}.frm`), 'r');

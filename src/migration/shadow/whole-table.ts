@@ -1,16 +1,16 @@
-/** On a shadow a backfill has one chunk: all rows. */
+/** On a shadow, a backfill runs as one chunk with all rows. */
 
 import type { Connection } from 'mysql2/promise';
 import type { Backfill } from '../migration-set.ts';
 import { quoted } from '../own-tables.ts';
 
-/** Puts the first and the last key of the table into the variables that stand for a chunk. */
+/** Sets the chunk variables to the table's first and last key. */
 export async function chooseWholeTable(connection: Connection, { table, key }: Backfill): Promise<void> {
   const sql = `SELECT MIN(${quoted(key)}), MAX(${quoted(key)}) INTO @chunk_first, @chunk_last FROM ${quoted(table)}`;
   try {
     await connection.query(sql);
   } catch (error) {
-    // Without the table the statements fail too, and tell.
+    // If the table is missing, the statements will fail too and report it.
     if ((error as { fatal?: unknown }).fatal === true) throw error;
   }
 }

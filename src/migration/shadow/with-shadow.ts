@@ -1,6 +1,6 @@
 /**
- * A shadow for one piece of work. When the shadow ends in the middle of it, or the connection to it, the work fails in some
- * way of its own: here it is said what has happened, and what to do.
+ * Runs one task on a shadow. If the shadow or its connection dies midway, the task's error is replaced by one that says
+ * what happened and what to do.
  */
 
 import { OperationError } from '../../base/errors.ts';
@@ -8,7 +8,7 @@ import { reasonOf } from '../connect.ts';
 import { isFatal } from '../statement-error.ts';
 import { startShadow, type ShadowOptions, type ShadowServer } from './shadow-server.ts';
 
-/** The signal ends the shadow, and with it whatever runs there. */
+/** Aborting the signal kills the shadow and whatever runs on it. */
 export async function withShadow<Result>(
   options: ShadowOptions,
   work: (shadow: ShadowServer) => Promise<Result>,
@@ -22,21 +22,21 @@ export async function withShadow<Result>(
   } catch (error) {
     signal.throwIfAborted();
     if (!isLoss(error)) throw error;
-    // The cause would only say in the client's words that a connection was lost.
+    // The cause is left out, because it would only say that a connection was lost.
     throw new OperationError(explainLoss(await shadow.ending(), reasonOf(error)));
   } finally {
     signal.removeEventListener('abort', end);
   }
 }
 
-/** The client's library marks what ends a connection, but for one that could not be made. */
+/** The driver marks connection errors as fatal, except for a failure to connect. */
 function isLoss(error: unknown): boolean {
   return isFatal(error) || (error as NodeJS.ErrnoException).syscall === 'connect';
 }
 
 const shadowName = 'the shadow server, a throwaway mariadbd on which migrations are tried,';
 
-/** `ending` is how the server ended, if it did. Pure. */
+/** Builds the message. `ending` is how the server exited, if it did. Pure. */
 export function explainLoss(ending: string | undefined, reason: string): string {
   if (ending === undefined) return `${shadowName} closed the connection (${reason}): try again`;
   if (ending === 'SIGKILL')

@@ -6,7 +6,10 @@ import type { Statement } from '../migration-set.ts';
 
 const ENGINE_OPTION = /(ENGINE\s*=?\s*)(?:MyISAM|Aria|MEMORY|HEAP|CSV|ARCHIVE)\b/iy;
 
-/** Its hash stays, so the journal knows it as the statement of the file. Strings, names and comments stay as they are. */
+/**
+ * Keeps the statement's hash, so that the journal still matches it to the file. Strings, quoted names and comments are
+ * not changed.
+ */
 export function asInnodb(statement: Statement): Statement {
   const text = statement.sql;
   let sql = '';

@@ -12,7 +12,10 @@ import type { Task, Workplace } from '../run-statement.ts';
 import type { SchemaChange } from '../schema-difference.ts';
 import { tableChanges } from './new-problems.ts';
 
-/** Calls `run` for a statement that makes these changes. @throws MigrationFailure */
+/**
+ * Calls `run` for a statement with these changes, and then rewrites the rows of any converted table.
+ * @throws MigrationFailure
+ */
 export async function keepingRows(
   { topology, beside }: Workplace,
   { file, statement, changes }: Task & { readonly changes: SchemaChange },
@@ -47,7 +50,7 @@ async function wouldFireTriggers(connection: Connection, table: string): Promise
   return found.length > 0;
 }
 
-/** In one transaction. The other servers skip the deletion of a row that they lack. */
+/** Deletes and reinserts all rows in one transaction. The other servers skip the deletion of a row that they lack. */
 async function rewriteRows(connection: Connection, name: string): Promise<void> {
   const [found] = await connection.query<RowDataPacket[]>(
     `SELECT COLUMN_NAME AS name FROM information_schema.COLUMNS
@@ -55,7 +58,7 @@ async function rewriteRows(connection: Connection, name: string): Promise<void> 
     [name],
   );
   const [table, columns] = [quoted(name), found.map((row) => quoted(String(row['name']))).join(', ')];
-  // The rows go back exactly as they were, also an id of 0 or a zero date.
+  // The rows must be restored exactly, including an id of 0 or a zero date.
   const verbatim = "SET STATEMENT sql_mode = 'NO_AUTO_VALUE_ON_ZERO', foreign_key_checks = 0 FOR";
   try {
     for (const sql of [

@@ -1,4 +1,4 @@
-/** Which unsafe tables a series of statements introduces, by what each did to the schema on the shadow. Pure. */
+/** Finds the unsafe tables that a series of statements introduces, from their schema changes on the shadow. Pure. */
 
 import type { SeveralServers } from '../../app/several-servers.ts';
 import {
@@ -23,7 +23,7 @@ export interface NewProblem extends TableProblem {
   readonly remains: boolean;
 }
 
-/** A table before and after a statement; undefined where it does not exist. */
+/** A table before and after a statement. Each side is undefined if the table does not exist then. */
 export interface TableChange {
   readonly before: Table | undefined;
   readonly after: Table | undefined;
@@ -41,7 +41,7 @@ export function tableChanges(changes: SchemaChange): TableChange[] {
 
 type Problem = Omit<NewProblem, 'step' | 'remains'>;
 
-/** A problem that a table had before the first statement is not new, also when the table is altered or renamed. */
+/** A problem that a table had before the first statement is not new, even if the table is altered or renamed. */
 export function newProblems(steps: readonly ChangingStep[], topology: SeveralServers): NewProblem[] {
   const problemsOf = (table: Table | undefined): Problem[] =>
     table ? tableProblems(table, topology).map((problem) => ({ ...problem, engine: table.engine })) : [];

@@ -1,9 +1,12 @@
-/** Whether a server is one of several that Holdfast runs, by the options that Holdfast starts those with. */
+/**
+ * Detects whether a server belongs to a Holdfast-managed multi-server database, from the options that it was started
+ * with.
+ */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { SeveralServers } from '../../app/several-servers.ts';
 
-/** Undefined for a single server, and for a cluster that somebody else has set up. Every account may ask. */
+/** Returns undefined for a single server and for an external cluster. Any account may call it. */
 export async function readOwnTopology(connection: Connection): Promise<SeveralServers | undefined> {
   const [rows] = await connection.query<RowDataPacket[]>(
     "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('init_file', 'report_host', 'wsrep_on')",

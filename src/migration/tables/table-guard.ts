@@ -1,6 +1,7 @@
 /**
- * Keeps a run of migrations from leaving an unsafe table on a database with several servers. What counts is the schema after
- * the last pending statement, so a history may create such a table and fix it later, and applied files are never judged.
+ * Prevents a migration run from leaving an unsafe table on a database with several servers. Only the schema after the
+ * last pending statement counts, so a history may create such a table and fix it later. Applied files are never
+ * checked.
  */
 
 import type { SeveralServers } from '../../app/several-servers.ts';
@@ -14,14 +15,17 @@ import { asInnodb } from './as-innodb.ts';
 import { newProblems, type ChangingStep, type NewProblem } from './new-problems.ts';
 
 export interface GuardedPlan {
-  /** What is to be run in place of the request's. */
+  /** The plan to run instead of the request's. */
   readonly planned: readonly PlannedFile[];
   readonly foresight: Foresight;
-  /** Sentences for whoever runs it. */
+  /** Messages for the user. */
   readonly notes: readonly string[];
 }
 
-/** As `foreseePlan`. @throws MigrationRefused, before anything has run, for each table that the topology refuses */
+/**
+ * Like `foreseePlan`.
+ * @throws MigrationRefused, before anything has run, for each table that the topology does not allow
+ */
 export async function foreseeGuarded(
   request: ForesightRequest,
   topology: SeveralServers | undefined,
@@ -40,7 +44,7 @@ export async function foreseeGuarded(
     throw new MigrationRefused(refused.map((problem) => `${placeOf(problem)}: ${describeProblem(problem)}`));
   }
   const notes = remaining.map((problem) => `${placeOf(problem)}: warning: ${describeProblem(problem)}`);
-  // Galera refuses to create such a table, and would not replicate the rows that it gets until it is converted.
+  // Galera refuses to create such a table, and would not replicate its rows until it is converted.
   const early = problems.filter(
     ({ rule, remains }) => topology === 'galera' && rule === 'unsafe-engine' && !remains,
   );

@@ -1,14 +1,17 @@
 /**
- * Statements that would change or drop what was said to belong to somebody else. Pure. A name that two applications have chosen
- * is found here before anything is lost.
+ * Finds statements that would change or drop another application's objects. This catches a name that two applications
+ * have both chosen before any data is lost. Pure.
  */
 
 import type { Rehearsed, Step } from '../shadow/rehearsal.ts';
 
-/** Allows it above a statement. */
+/** The rule name for an `allow` directive. */
 const rule = 'changes-others';
 
-/** For each of the objects the first statement, unless that is allowed, in sentences; `known` is what the shadow says of a step. */
+/**
+ * Returns a message for the first statement that touches each object, unless that is allowed. `known` returns a step's
+ * prediction.
+ */
 export function changesOfOthers(
   steps: readonly Step[],
   known: (index: number) => Pick<Rehearsed, 'changes'> | undefined,

@@ -1,8 +1,7 @@
 /**
- * Writes into the journal that files count as applied which Holdfast has not run: because another tool's
- * history proves it, or because somebody says so. Nothing of the files is run, and nothing is written unless
- * all of it is: the rows are written with both locks, in the transaction that renews the lease. With them goes what
- * in the database belongs to others.
+ * Adopts an existing database: records files as applied without running them, because another tool's history proves it
+ * or the operator declares a baseline. The rows are written all or nothing, under both locks, in the transaction that
+ * renews the lease. The list of other applications' objects is written with them.
  */
 
 import { UserError } from '../../base/errors.ts';
@@ -23,35 +22,36 @@ import { prepareOthers, writeOthers } from './others-objects.ts';
 import { baseline, takeOver, type TakeOver } from './take-over.ts';
 
 export interface TakeOverOptions extends RunOptions {
-  /** Who does it; the account of the database is added. */
+  /** Who adopts the database. The database account is appended. */
   readonly by: string;
-  /** The tool's table, when it is not named as the tool names it by itself. */
+  /** The tool's history table, if it does not have the default name. */
   readonly table?: string;
 }
 
 export interface BaselineOptions extends RunOptions {
   readonly by: string;
-  /** The last version that the database has; `none` when all that is there belongs to others. */
+  /** The last version that the database has, or `none` if all existing objects belong to other applications. */
   readonly version: string;
   readonly reason: string;
-  /** The schema need not be what the files lead to. */
+  /** Accepts a schema that differs from what the files produce. */
   readonly despiteDifferences?: boolean;
 }
 
 export interface TakenOver {
-  /** Names of the files that count as applied now, in order. */
+  /** The names of the files that now count as applied, in order. */
   readonly files: readonly string[];
-  /** What could not be checked, in sentences. */
+  /** Messages about what could not be checked. */
   readonly notes: readonly string[];
-  /** As the journal has it. */
+  /** The reason that is stored in the journal. */
   readonly reason: string;
-  /** What is left alone for good, such as `table member`, besides the history that was taken over. */
+  /** The objects that Holdfast will never touch, such as `table member`, not counting the adopted history table. */
   readonly others: readonly string[];
 }
 
 /**
- * Takes over what Flyway, golang-migrate or dbmate has applied. Throws `MigrationRefused` with every reason
- * against it, `UserError` when there is no history, and as `runMigrations` for the connection.
+ * Adopts what Flyway, golang-migrate or dbmate has applied.
+ * @throws MigrationRefused with every blocker, UserError if there is no history, and the connection errors of
+ * `runMigrations`
  */
 export async function takeOverDatabase(options: TakeOverOptions): Promise<TakenOver> {
   const { set, table } = options;
@@ -70,8 +70,8 @@ export async function takeOverDatabase(options: TakeOverOptions): Promise<TakenO
 }
 
 /**
- * Counts everything up to a version as applied. Throws `MigrationRefused`, too, when the schema is not what those files lead
- * to, else as `takeOverDatabase`.
+ * Records all files up to a version as applied. Throws like `takeOverDatabase`, and also `MigrationRefused` if the
+ * schema differs from what those files produce.
  */
 export async function baselineDatabase(options: BaselineOptions): Promise<TakenOver> {
   const { set, version, despiteDifferences = false } = options;
@@ -107,16 +107,16 @@ function differenceText(version: string, { differences, fitting }: SchemaLook): 
   ].join('\n');
 }
 
-/** Of a version whose first statement has failed nothing is there that Holdfast has made. */
+/** Failed rows are ignored, because a version whose first statement failed has left nothing in the database. */
 async function standing(journal: Journal): Promise<Pick<TakeOverSource, 'journaled' | 'counted'>> {
   const rows = (await journal.rows()).filter(({ state }) => state !== 'failed');
   return { journaled: [...new Set(rows.map(({ version }) => version))], counted: await journal.counted() };
 }
 
 interface Request {
-  /** Asked again once nobody else can write: on Galera another node may just have. */
+  /** Called again once the lease is held, because on Galera another node may have written in the meantime. */
   readonly decide: (site: Site) => Promise<TakeOver>;
-  /** What is to be said of the schema. Throws when it is in the way. */
+  /** Returns notes about the schema, or throws if the schema is a blocker. */
   readonly judge: (look: SchemaLook) => readonly string[];
 }
 

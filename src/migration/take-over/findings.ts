@@ -1,4 +1,4 @@
-/** What the decisions about each tool's history have in common. Pure. */
+/** The types and checks that the importers of all tools' histories share. Pure. */
 
 import {
   compareVersions,
@@ -7,36 +7,36 @@ import {
   type MigrationSet,
 } from '../migration-set.ts';
 
-/** A file that counts as applied, all its statements. */
+/** A file whose statements all count as applied. */
 export interface TakenFile {
   readonly file: MigrationFile;
-  /** When and by whom, where that is known. */
+  /** When and by whom it was applied, if that is known. */
   readonly at?: Date;
   readonly by?: string;
 }
 
-/** How a version came into the journal that Holdfast has not run. */
+/** How a version that Holdfast did not run got into the journal. */
 export type Counted = 'baseline' | 'take-over';
 
-/** What a decision is made from. */
+/** The inputs of an adoption decision. */
 export interface TakeOverSource {
   readonly set: MigrationSet;
-  /** Versions of which the journal has a statement that is applied, or may be. */
+  /** The versions for which the journal has an applied or possibly applied statement. */
   readonly journaled: readonly string[];
-  /** Those of them that Holdfast has not run but counted, by what. */
+  /** Those of them that were recorded without being run, and how. */
   readonly counted?: ReadonlyMap<string, Counted>;
-  /** Flyway's checksum of each file of the set, by the file's name. For Flyway's history only. */
+  /** Flyway's checksum of each file, by file name. Only a Flyway history needs them. */
   readonly checksums: ReadonlyMap<string, number>;
 }
 
-/** What each kind of history comes to. */
+/** The result of evaluating a history. */
 export interface Findings {
   readonly files: readonly TakenFile[];
   readonly notes: readonly string[];
   readonly problems: readonly string[];
 }
 
-/** Why a version that was applied has no file. */
+/** Returns the message for an applied version that has no file. */
 export function missingFile(version: string, { files, folder }: MigrationSet, tool: string): string {
   const last = files.findLast(({ kind }) => kind === 'versioned')?.version;
   if (last === undefined || compareVersions(version, last) > 0) {
@@ -45,7 +45,7 @@ export function missingFile(version: string, { files, folder }: MigrationSet, to
   return `${tool} has version ${version}, but ${folder} has no file of it: put it back`;
 }
 
-/** Files below the latest applied version that are not applied themselves. */
+/** Returns a message for each unapplied file below the latest applied version. */
 export function skipped(set: MigrationSet, applied: ReadonlySet<string>, tool: string): string[] {
   const latest = [...applied]
     .filter((version) => !isRepeatableVersion(version))

@@ -1,6 +1,6 @@
 /**
- * What Flyway's history says of the files of a set. Pure. Rows are read in the order in which Flyway wrote
- * them: a later row for a baseline, a deletion or an undo changes what the earlier ones mean.
+ * Matches Flyway's history against a set's files. Rows are read in the order in which Flyway wrote them, because a
+ * later baseline, deletion or undo changes the meaning of earlier rows. Pure.
  */
 
 import { basename } from 'node:path/posix';
@@ -9,16 +9,16 @@ import { compareVersions, type MigrationFile } from '../migration-set.ts';
 import { missingFile, skipped, type Findings, type TakenFile, type TakeOverSource } from './findings.ts';
 import type { FlywayRow } from './foreign-history.ts';
 
-/** What is in force after all rows. */
+/** The effective state after all rows. */
 interface InForce {
-  /** The last row of each version that is applied. */
+  /** The last row of each applied version. */
   readonly versions: Map<string, FlywayRow>;
-  /** The last row of each repeatable file, by the file's name. */
+  /** The last row of each repeatable file, by file name. */
   readonly repeatables: Map<string, FlywayRow>;
   baseline: FlywayRow | undefined;
 }
 
-/** Which files of the set `rows` prove to be applied as they are now. */
+/** Returns the files that `rows` prove to be applied with their current content. */
 export function flywayFiles(rows: readonly FlywayRow[], source: TakeOverSource): Findings {
   const failed = rows.filter(({ success }) => !success);
   if (failed.length > 0) return { files: [], notes: [], problems: failed.map(failedRow) };
@@ -70,7 +70,7 @@ function readRow(row: FlywayRow, inForce: InForce): void {
     return;
   }
   const key = canonical(version);
-  // SQL_BASELINE is a file B… that Flyway has run instead of all before it.
+  // SQL_BASELINE is a B… file that Flyway ran instead of all earlier versions.
   if (type === 'BASELINE' || type === 'SQL_BASELINE') inForce.baseline = row;
   else if (type === 'DELETE' || type.startsWith('UNDO')) inForce.versions.delete(key);
   else inForce.versions.set(key, row);
@@ -91,7 +91,7 @@ interface Sink {
   readonly problems: string[];
 }
 
-/** Takes a versioned file, unless it is another now. */
+/** Adopts a versioned file, unless its checksum has changed. */
 function take(file: MigrationFile, row: FlywayRow, { source, files, problems }: Sink): void {
   if (row.checksum === undefined || source.checksums.get(file.file) === row.checksum) {
     files.push(taken(file, row));
@@ -100,7 +100,7 @@ function take(file: MigrationFile, row: FlywayRow, { source, files, problems }: 
   problems.push(`${file.file} is not as Flyway has applied it (its checksum differs): put it back as it was`);
 }
 
-/** A repeatable file that has changed since is left out: it is run, as Flyway would. */
+/** A repeatable file that has changed is left out, so that it runs again, as it would with Flyway. */
 function unchangedRepeatables({ repeatables }: InForce, { set, checksums }: TakeOverSource): TakenFile[] {
   return set.files.flatMap((file) => {
     const row = file.kind === 'repeatable' ? repeatables.get(file.file) : undefined;

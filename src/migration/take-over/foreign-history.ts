@@ -1,16 +1,16 @@
-/** What another tool has kept about a database that it has migrated so far, as its own table says. */
+/** The contents of another migration tool's history table. */
 
 /** A row of `flyway_schema_history`. */
 export interface FlywayRow {
   readonly rank: number;
-  /** None for repeatable files and for the making of the schema. */
+  /** Undefined for repeatable files and for the creation of the schema. */
   readonly version: string | undefined;
   readonly description: string;
   /** SQL, JDBC, BASELINE, SCHEMA, DELETE, UNDO_SQL and others. */
   readonly type: string;
-  /** Path of the file below the folder, or name of the class. */
+  /** The file's path within the folder, or a class name. */
   readonly script: string;
-  /** As Flyway counts it; see flyway-checksum.ts. */
+  /** Flyway's checksum. See flyway-checksum.ts. */
   readonly checksum: number | undefined;
   readonly installedBy: string;
   readonly installedAt: Date;
@@ -19,7 +19,7 @@ export interface FlywayRow {
 
 export type ForeignHistory =
   | { readonly tool: 'flyway'; readonly table: string; readonly rows: readonly FlywayRow[] }
-  /** It has kept the last version only; none when nothing is applied. */
+  /** golang-migrate keeps only the last version, which is undefined if nothing is applied. */
   | {
       readonly tool: 'golang-migrate';
       readonly table: string;
@@ -30,7 +30,7 @@ export type ForeignHistory =
 
 export type ForeignTool = ForeignHistory['tool'];
 
-/** Where each tool keeps its history unless it was told otherwise. */
+/** Each tool's default history table. */
 export const foreignTables: Readonly<Record<ForeignTool, string>> = {
   flyway: 'flyway_schema_history',
   'golang-migrate': 'schema_migrations',

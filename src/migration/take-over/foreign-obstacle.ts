@@ -1,6 +1,6 @@
 /**
- * Whether a first run would work on what no file of the set has made: the history of another tool, whose files would be
- * run a second time, or anything else that a file may drop or change. Only reads.
+ * Blocks a first run on a database that has objects which the set did not create. With another tool's history the files
+ * would run a second time, and any other object might be dropped or changed by them. It only reads.
  */
 
 import type { Connection } from 'mysql2/promise';
@@ -19,13 +19,13 @@ import {
 } from './read-foreign-history.ts';
 import { takeOver } from './take-over.ts';
 
-/** A history and what it is compared with. */
+/** A history, and the file checksums to compare it with. */
 export interface FoundHistory {
   readonly history: ForeignHistory;
   readonly checksums: ReadonlyMap<string, number>;
 }
 
-/** Reads the history, and Flyway's checksums of the files where they are needed. Throws as `readForeignHistory`. */
+/** Reads the history, and the files' Flyway checksums if they are needed. Throws like `readForeignHistory`. */
 export async function historyOfTool(
   connection: Connection,
   set: MigrationSet,
@@ -37,7 +37,7 @@ export async function historyOfTool(
   return { history, checksums };
 }
 
-/** Throws `MigrationRefused` for what `foreignObstacles` finds. */
+/** @throws MigrationRefused for anything that `foreignObstacles` finds */
 export async function requireOwnHistory(
   site: Omit<Site, 'journal'>,
   set: MigrationSet,
@@ -47,7 +47,10 @@ export async function requireOwnHistory(
   if (obstacles.length > 0) throw new MigrationRefused(obstacles);
 }
 
-/** Why the set may not be run on this database for the first time, with the ways on; empty when it may. */
+/**
+ * Returns why the set may not run on this database for the first time, with the user's options. It is empty if the set
+ * may run.
+ */
 export async function foreignObstacles(
   { connection, database }: Omit<Site, 'journal'>,
   set: MigrationSet,
@@ -71,7 +74,7 @@ export async function foreignObstacles(
   return strange.length === 0 ? [] : [strangeText(database, strange)];
 }
 
-/** What came after a first run that has failed on an empty database was made for it. */
+/** If a first run failed on an empty database, any objects created since then were created for that run. */
 async function wasEmpty(
   connection: Connection,
   database: string,
@@ -82,7 +85,7 @@ async function wasEmpty(
   return rows.every(({ fingerprintBefore }) => fingerprintBefore === empty);
 }
 
-/** A history without a file that it would count as applied, and without a problem, is none. */
+/** A history with no applied file and no problem counts as empty. */
 function isNothing(decision: ReturnType<typeof takeOver>): boolean {
   return decision.kind === 'taken' && decision.files.length === 0;
 }
@@ -97,7 +100,7 @@ function historyText(database: string, table: string, tool: string): string {
 
 const mostNamed = 5;
 
-/** What is there and no migration has made, and the ways on. Pure. */
+/** Builds the message for objects that no migration created, with the user's options. Pure. */
 export function strangeText(database: string, objects: readonly string[]): string {
   const named = objects.slice(0, mostNamed).join(', ');
   const rest = objects.length > mostNamed ? ` and ${objects.length - mostNamed} more` : '';

@@ -1,6 +1,6 @@
 /**
- * What a database that exists already has, compared on a shadow with what the files lead to that are to count as applied.
- * Where there can be no shadow the reason is told, and the files are taken by somebody's word.
+ * Compares an existing database, on a shadow, with what the files to be adopted produce. If there can be no shadow, the
+ * reason is reported and the files are adopted unverified.
  */
 
 import { reasonOf, readSession } from '../connect.ts';
@@ -16,15 +16,15 @@ import { readObjectNames } from './others-objects.ts';
 import { fittingVersion, standingAt, type Milestone } from './schema-standing.ts';
 
 export interface SchemaLook {
-  /** What is not as the files lead to it; empty, too, when that could not be found out. */
+  /** The objects that differ from what the files produce. It is also empty if that could not be determined. */
   readonly differences: readonly ObjectDifference[];
-  /** The last version whose files lead to what is there. */
+  /** The last version whose files produce the existing schema. */
   readonly fitting?: string;
-  /** What belongs to somebody else, as far as that is known. */
+  /** The objects that are known to belong to other applications. */
   readonly others: readonly string[];
-  /** Who has made the views, routines, triggers and events, when it was one other account. */
+  /** The definer of the views, routines, triggers and events, if it is a single other account. */
   readonly maker?: string;
-  /** What could not be compared, in sentences. */
+  /** Messages about what could not be compared. */
   readonly notes: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export interface LookOptions {
   readonly signal: AbortSignal;
 }
 
-/** Looks whether `taken` lead to what is there. Only reads. */
+/** Checks whether the `taken` files produce the existing schema. It only reads. */
 export async function lookAtSchema(
   site: Site,
   options: LookOptions,
@@ -42,15 +42,15 @@ export async function lookAtSchema(
 ): Promise<SchemaLook> {
   const { connection, database } = site;
   const live = await readSchema(connection, database);
-  // The history of a tool, which is no part of the schema, included.
+  // This includes another tool's history table, which is not part of the schema.
   const all = await readObjectNames(connection, database);
   const later = options.set.files.filter((file) => !taken.includes(file));
   const steps = stepsOf([...taken, ...later]);
   const count = stepsOf(taken).length;
   const known = await rehearsed(site, options, { steps, count });
-  // Where nothing counts as applied, all that is there was made by somebody else.
+  // If no file counts as applied, every existing object belongs to another application.
   if (typeof known === 'string') return unknown(live, taken.length === 0 ? all : [], known);
-  // Nothing of a repeatable file may be there either when all that is there belongs to others.
+  // If all existing objects belong to other applications, the repeatable files' objects must not exist either.
   const repeated = taken.length === 0 ? [] : options.set.files.filter(({ kind }) => kind === 'repeatable');
   const repeatedFrom = steps.length - stepsOf(repeated.filter((file) => !taken.includes(file))).length;
   const rehearsal = { steps: known, repeatedFrom };
@@ -73,11 +73,13 @@ function stepsOf(files: readonly MigrationFile[]): Step[] {
 
 interface Asked {
   readonly steps: readonly Step[];
-  /** So many have been applied. */
+  /** The number of steps that count as applied. */
   readonly count: number;
 }
 
-/** What each step does, up to the first whose outcome is open; or why that can't be known of those that are applied. */
+/**
+ * Returns each step's effect up to the first unknown outcome, or the reason why the applied steps could not be checked.
+ */
 async function rehearsed(
   { connection, database }: Site,
   { shadow, signal }: LookOptions,
@@ -110,7 +112,7 @@ function unknown(live: Schema, all: readonly string[], reason: string): SchemaLo
   };
 }
 
-/** How many steps the versioned files have up to each of them; they come first in a set. */
+/** Returns the cumulative step count for each versioned file. Versioned files come first in a set. */
 function milestonesOf({ files }: MigrationSet): Milestone[] {
   let count = 0;
   return files

@@ -1,13 +1,13 @@
 /**
- * What is in a database and belongs to somebody else: another application, or the tool that migrated it before. It is
- * written down when Holdfast begins with a database that exists, and left alone from then on.
+ * Tracks the objects in a database that belong to another application or to the previous migration tool. They are
+ * recorded when Holdfast adopts the database, and never touched afterwards.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { lacksTable } from '../journal-table.ts';
 import { othersTable, ownTables, quoted } from '../own-tables.ts';
 
-/** Names of all tables, sequences, views, routines and events but Holdfast's own, such as `table member`. */
+/** Returns all tables, sequences, views, routines and events except Holdfast's own, as names like `table member`. */
 export async function readObjectNames(connection: Connection, database: string): Promise<string[]> {
   const [rows] = await connection.query<RowDataPacket[]>(
     `SELECT CONCAT(CASE WHEN TABLE_TYPE LIKE '%VIEW' THEN 'view' WHEN TABLE_TYPE = 'SEQUENCE' THEN 'sequence' ELSE 'table' END,
@@ -19,7 +19,7 @@ export async function readObjectNames(connection: Connection, database: string):
   return rows.map((row) => String(row['object'])).toSorted();
 }
 
-/** The objects that belong to others; none when nothing was written down. */
+/** Returns the objects that belong to other applications, or none if nothing was recorded. */
 export async function readOthers(connection: Connection, database: string): Promise<ReadonlySet<string>> {
   try {
     const [rows] = await connection.query<RowDataPacket[]>(`SELECT object FROM ${tableIn(database)}`);
@@ -30,14 +30,14 @@ export async function readOthers(connection: Connection, database: string): Prom
   }
 }
 
-/** What belongs to others, who says so and why. */
+/** The foreign objects, with who declared them and why. */
 export interface Others {
   readonly objects: readonly string[];
   readonly by: string;
   readonly reason: string;
 }
 
-/** Makes the table for them, which commits. */
+/** Creates their table, which commits implicitly. */
 export async function prepareOthers(connection: Connection, database: string): Promise<void> {
   await connection.query(
     `CREATE TABLE IF NOT EXISTS ${tableIn(database)} (
@@ -49,7 +49,7 @@ export async function prepareOthers(connection: Connection, database: string): P
   );
 }
 
-/** Writes them down in place of those that were, in the transaction that is open. */
+/** Replaces the recorded objects, in the open transaction. */
 export async function writeOthers(
   connection: Connection,
   database: string,

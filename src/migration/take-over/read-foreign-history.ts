@@ -1,6 +1,6 @@
 /**
- * Reads the table of the tool that has migrated a database so far, and what else the decision needs. Nothing
- * is changed; the account needs SELECT.
+ * Reads the history table of the tool that has migrated a database so far, and the files' checksums. It changes nothing
+ * and needs only SELECT.
  */
 
 import { readFile } from 'node:fs/promises';
@@ -14,13 +14,13 @@ import { toolOf } from './history-layout.ts';
 
 export interface ForeignTable {
   readonly database: string;
-  /** The tool's table, when it is not named as the tool names it by itself. */
+  /** The tool's history table, if it does not have the default name. */
   readonly table?: string;
 }
 
 /**
- * Finds the history in `database`; none when there is no such table. Throws `UserError` when there are two, or
- * when the table is no tool's.
+ * Reads the history in `database`, or returns undefined if there is no such table.
+ * @throws UserError if there are two, or the table belongs to no known tool
  */
 export async function readForeignHistory(
   connection: Connection,
@@ -41,7 +41,7 @@ export async function readForeignHistory(
   return readers[tool](connection, { name, sql: `${quote(database)}.${quote(name)}` });
 }
 
-/** The tables in `database` that are named and made as another tool does it. */
+/** Returns the tables in `database` that have the name and columns of another tool's history. */
 export async function findForeignTables(connection: Connection, database: string): Promise<string[]> {
   const found: string[] = [];
   for (const name of new Set(Object.values(foreignTables)))
@@ -110,7 +110,7 @@ async function readDbmate(connection: Connection, { name, sql }: Table): Promise
   return { tool: 'dbmate', table: name, versions: rows.map((row) => String(row['version'])) };
 }
 
-/** Flyway's checksums of the files of a set, which are read again as they are on the disk. */
+/** Computes Flyway's checksums from the raw files on disk. */
 export async function readFlywayChecksums({
   folder,
   files,

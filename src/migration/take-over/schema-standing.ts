@@ -1,6 +1,5 @@
 /**
- * How far a schema is that somebody else has made: compares it with what the files of a set do on a shadow, from an empty
- * database on. Pure.
+ * Finds which version an existing schema is at, by comparing it with a dry run of the set from an empty database. Pure.
  */
 
 import type { Schema } from '../fingerprint.ts';
@@ -9,24 +8,24 @@ import { difference, type ObjectDifference } from '../schema-difference.ts';
 import type { Rehearsed } from '../shadow/rehearsal.ts';
 
 export interface Standing {
-  /** Each object that a file of the set makes or changes, now or later, and that is not what it should be by now. */
+  /** The objects that any file creates or changes, and that are not in their expected state at this point. */
   readonly differences: readonly ObjectDifference[];
-  /** Objects that are the same but for the session and the account that made them. */
+  /** The objects that differ only in the session settings and definer that they were created with. */
   readonly otherwiseMade: readonly string[];
-  /** What no file makes or changes: it belongs to somebody else. */
+  /** The objects that no file touches, which belong to other applications. */
   readonly others: readonly string[];
 }
 
 type Changes = Pick<Rehearsed, 'changes'>;
 
-/** The steps of a set, those of repeatable files last. */
+/** The steps of a set, with those of repeatable files last. */
 export interface KnownSteps {
   readonly steps: readonly Changes[];
-  /** From here on they are repeated: what they make may be there already, and is made anew. */
+  /** The index of the first repeatable step. Objects from there on may already exist, and are recreated. */
   readonly repeatedFrom: number;
 }
 
-/** Compares `live` with what it is after the first `count` of the steps. */
+/** Compares `live` with the expected schema after the first `count` steps. */
 export function standingAt({ steps, repeatedFrom }: KnownSteps, count: number, live: Schema): Standing {
   const expected = expectedAt(steps.slice(0, Math.max(count, repeatedFrom)), count);
   const lasting = withoutRolledPartitions(
@@ -46,7 +45,10 @@ export function standingAt({ steps, repeatedFrom }: KnownSteps, count: number, l
   };
 }
 
-/** What defines each object that any step changes, when the first `count` have run; none when it is not there. */
+/**
+ * Returns the definition after `count` steps of each object that any step changes, or undefined if it does not exist
+ * then.
+ */
 function expectedAt(steps: readonly Changes[], count: number): ReadonlyMap<string, string | undefined> {
   const objects = new Map<string, string | undefined>();
   for (const [index, { changes }] of steps.entries()) {
@@ -58,22 +60,22 @@ function expectedAt(steps: readonly Changes[], count: number): ReadonlyMap<strin
   return objects;
 }
 
-/** Lines that tell of the connection in which a view, a routine, a trigger or an event was made. */
+/** The definition lines that describe the session in which a view, routine, trigger or event was created. */
 const makerLine =
   /^(?:DEFINER|SQL_MODE|TIME_ZONE|CHARACTER_SET_CLIENT|COLLATION_CONNECTION|DATABASE_COLLATION): .*$/gm;
 
-/** What defines an object, whoever has made it in whatever session. */
+/** Removes the definer and the session settings from a definition. */
 export function withoutMaker(definition: string): string {
   return definition.replaceAll(makerLine, '');
 }
 
-/** Up to a version the files have this many steps. */
+/** The number of steps in all files up to a version. */
 export interface Milestone {
   readonly version: string;
   readonly count: number;
 }
 
-/** The last version that the schema is at; none when it is at none, or when only a part of the steps is known. */
+/** Returns the last version that the schema matches. Versions whose steps are not all known are skipped. */
 export function fittingVersion(
   known: KnownSteps,
   milestones: readonly Milestone[],

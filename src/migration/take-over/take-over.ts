@@ -1,6 +1,6 @@
 /**
- * Decides which files of a set count as applied on a database that another tool has migrated so far, or that
- * nobody has. Pure. What the other tool's table does not prove is a problem, and then nothing is taken over.
+ * Decides which files count as applied on a database that another tool has migrated, or that has no history. Anything
+ * that the other tool's table does not prove is a problem, and then nothing is adopted. Pure.
  */
 
 import { canonical } from '../file-names.ts';
@@ -12,22 +12,22 @@ import type { ForeignHistory } from './foreign-history.ts';
 export type TakeOver =
   | {
       readonly kind: 'taken';
-      /** By rising version, as in the set. */
+      /** The adopted files, in version order. */
       readonly files: readonly TakenFile[];
-      /** Versions that were counted as applied before, and of which that is taken back or said anew. */
+      /** Versions that were recorded as applied before, and are now withdrawn or recorded again. */
       readonly forgotten: readonly string[];
-      /** Versions that Holdfast has run, which stay as they are. */
+      /** Versions that Holdfast has run, which stay unchanged. */
       readonly kept: readonly string[];
-      /** What could not be checked, in sentences. */
+      /** Messages about what could not be checked. */
       readonly notes: readonly string[];
-      /** Why these files count as applied, to be kept in the journal. */
+      /** Why these files count as applied. It is stored in the journal. */
       readonly reason: string;
-      /** The table of the tool that has said so. */
+      /** The other tool's history table. */
       readonly history?: string;
     }
   | { readonly kind: 'refused'; readonly problems: readonly string[] };
 
-/** Takes what `history` says for the journal. It may take the place of a baseline on which nothing has been run. */
+/** Imports `history`. This may replace a baseline if nothing has run since. */
 export function takeOver(history: ForeignHistory, source: TakeOverSource): TakeOver {
   const { journaled, counted } = source;
   if (journaled.some((version) => counted?.get(version) !== 'baseline'))
@@ -45,7 +45,7 @@ export function takeOver(history: ForeignHistory, source: TakeOverSource): TakeO
   );
 }
 
-/** It asks the schema instead of the history. */
+/** A baseline checks the schema instead of the history. */
 const otherWay =
   'where that is not possible, name the version up to which the files are in the database: holdfast migrate baseline VERSION DIR --reason WHY';
 
@@ -60,12 +60,12 @@ function findingsOf(history: ForeignHistory, source: TakeOverSource): Findings {
   }
 }
 
-/** The version of a baseline that counts no file as applied: what is there belongs to others. */
+/** The baseline version that counts no file as applied, because all existing objects belong to other applications. */
 const noVersion = 'none';
 
 /**
- * Takes everything up to `version` as applied, because someone says so. Repeatable files are run. It can be said anew until
- * Holdfast has run something, and after that for the version at which the database is.
+ * Records all files up to `version` as applied, on the operator's word. Repeatable files still run. A baseline can be
+ * changed until Holdfast has run something, and after that only repeated for the database's current version.
  */
 export function baseline(
   source: TakeOverSource,
