@@ -106,8 +106,8 @@ function readable(text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (!url || !protocols.has(url.protocol)) throw unreadable('');
   if (url.hostname === '') throw unreadable('; the host is missing');
-  if (url.hash !== '') throw unreadable('; a # in it is written %23');
-  if (url.pathname.slice(1).includes('/')) throw unreadable('; a / in it is written %2F');
+  if (url.hash !== '') throw unreadable('; write # as %23');
+  if (url.pathname.slice(1).includes('/')) throw unreadable('; write / as %2F');
   return url;
 }
 
@@ -125,7 +125,7 @@ function tlsOf(parameters: URLSearchParams): ConnectionTarget['tls'] {
       return 'verified';
     default:
       throw new UserError(
-        'the ssl-mode of a database URL is one of DISABLED, REQUIRED, VERIFY_CA, VERIFY_IDENTITY',
+        'the ssl-mode of a database URL must be one of DISABLED, REQUIRED, VERIFY_CA, VERIFY_IDENTITY',
       );
   }
 }
@@ -139,7 +139,7 @@ function decoded(text: string): string {
     return decodeURIComponent(text);
   } catch (error) {
     // A cause would quote the text, which may be the password.
-    if (error instanceof URIError) throw unreadable('; a % in it is written %25');
+    if (error instanceof URIError) throw unreadable('; write % as %25');
     throw error;
   }
 }

@@ -102,10 +102,10 @@ async function install(
   try {
     const [code] = (await once(child, 'close')) as [number | null];
     signal.throwIfAborted();
-    if (code !== 0) throw new Error(output.trim() || `it ended with ${code ?? 'a signal'}`);
+    if (code !== 0) throw new Error(output.trim() || `it exited with ${code ?? 'a signal'}`);
   } catch (error) {
     signal.throwIfAborted();
-    throw new OperationError(`the database's data folder could not be made by ${installer}`, {
+    throw new OperationError(`the database's data directory could not be initialized by ${installer}`, {
       cause: error,
     });
   } finally {

@@ -38,7 +38,7 @@ export async function probeDatabase(
     stop({
       answers: false,
       refused: false,
-      reason: signal.aborted ? 'the probe was stopped' : `no answer within ${timeoutMs} ms`,
+      reason: signal.aborted ? 'the probe was stopped' : `no response within ${timeoutMs} ms`,
     });
   };
   ended.addEventListener('abort', onAbort, { once: true });

@@ -10,6 +10,6 @@ export function requireSameName(kept: string | undefined, wanted: string): void 
   if (kept === undefined || kept === wanted) return;
   throw new UserError(
     `database.name: the data here is in the database "${kept}", and the file asks for "${wanted}" ` +
-      `(without database.name it is the application's name). Write database.name: ${kept} to keep working on it.`,
+      `(without database.name it is the application's name). Set database.name: ${kept} to keep using it.`,
   );
 }

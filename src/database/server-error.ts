@@ -13,6 +13,11 @@ export function errorNumber(error: unknown): number | undefined {
  */
 export function refusalNumber(error: unknown): number {
   const number = errorNumber(error);
-  if (number === undefined || (error as { fatal?: unknown }).fatal === true) throw error;
+  if (number === undefined || isFatal(error)) throw error;
   return number;
+}
+
+/** Returns whether the driver reports a lost connection. Its other errors leave the connection usable. */
+export function isFatal(error: unknown): boolean {
+  return (error as { fatal?: unknown }).fatal === true;
 }

@@ -11,7 +11,7 @@ test('a question is answered, or ends with its time or its connection', async ()
   const rows = [{ one: 1 }];
   const question = { sql: 'SELECT 1 AS one', timeout: 60_000 };
   assert.deepEqual(await timedQuery(answering(Promise.resolve([rows])), question), rows);
-  await assert.rejects(timedQuery(silent, { ...question, timeout: 1 }), /no answer within 1 ms/);
+  await assert.rejects(timedQuery(silent, { ...question, timeout: 1 }), /no response within 1 ms/);
   const closing = new AbortController();
   const asked = timedQuery(silent, { ...question, closed: closing.signal });
   closing.abort();

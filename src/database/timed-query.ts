@@ -21,7 +21,7 @@ export async function timedQuery(
   const { promise: ended, reject } = Promise.withResolvers<never>();
   const end = (reason: string): void => reject(Object.assign(new Error(reason), { fatal: true }));
   const onClosed = (): void => end('the connection was closed');
-  const timer = setTimeout(() => end(`no answer within ${timeout} ms`), timeout);
+  const timer = setTimeout(() => end(`no response within ${timeout} ms`), timeout);
   closed?.addEventListener('abort', onClosed);
   try {
     const [rows] = await Promise.race([connection.query<RowDataPacket[]>(sql, [...values]), ended]);

@@ -66,7 +66,7 @@ export async function waitForDatabase(url: string, { forAccount, ...wait }: Data
   const look = async (signal: AbortSignal): Promise<string | undefined> => {
     const answer = await probeDatabase(url, answerMs, signal);
     if (answer.answers) return undefined;
-    const what = answer.refused ? 'refuses this account' : 'does not answer';
+    const what = answer.refused ? 'refuses this account' : 'does not respond';
     const missing = `the database ${redacted(url)} ${what}: ${answer.reason}`;
     if (answer.refused && !forAccount) throw new OperationError(missing);
     return missing;

@@ -46,13 +46,13 @@ test('a file that only a client could read is refused, one that the server reads
     "load xml concurrent local infile 'a.xml' into table t",
     "/*!50000 LOAD DATA */ LOW_PRIORITY LOCAL INFILE 'a.csv' INTO TABLE t",
   ])
-    assert.match(refusal(sql) ?? '', /^a file beside the migrator is no part of the migration/, sql);
+    assert.match(refusal(sql) ?? '', /^a local file is not part of the migration/, sql);
   assert.equal(refusal("LOAD DATA INFILE '/srv/a.csv' INTO TABLE t"), undefined);
 });
 
 test('a function that tells of the statement before it needs that in the same body', () => {
   for (const sql of ['SET @n = ROW_COUNT()', 'INSERT INTO t SELECT found_rows ()'])
-    assert.match(refusal(sql) ?? '', /would tell of the journal.* BEGIN NOT ATOMIC/, sql);
+    assert.match(refusal(sql) ?? '', /would report on the journal.* BEGIN NOT ATOMIC/, sql);
   for (const sql of [
     'BEGIN NOT ATOMIC DELETE FROM t; SET @n = ROW_COUNT(); END',
     'CREATE PROCEDURE p() BEGIN DELETE FROM t; SELECT ROW_COUNT(); END',

@@ -65,43 +65,37 @@ const transactionWords =
 const refused: readonly (readonly [words: RegExp, why: string])[] = [
   [
     transactionWords,
-    'each statement is committed together with its entry in the journal: leave transaction control out',
+    'each statement is committed together with its journal entry: remove the transaction control',
   ],
   [
     /^(?:LOCK|UNLOCK) TABLES?\b/,
-    'locked tables would shut the journal out: leave LOCK TABLES and UNLOCK TABLES out (a dump has none with --skip-add-locks)',
+    'locked tables would block the journal: remove LOCK TABLES and UNLOCK TABLES (a dump has none with --skip-add-locks)',
   ],
   [
     /^FLUSH .*\b(?:READ LOCK|FOR EXPORT)\b|^BACKUP (?:STAGE|LOCK)\b/,
-    'a lock on the whole server would shut the journal out: leave it out',
+    'a server-wide lock would block the journal: remove it',
   ],
   [
     /^USE\b/,
-    'a migration belongs to one database: leave USE out, and write other.table where you need it (a dump has none without --databases)',
+    'a migration belongs to one database: remove USE, and write other.table where you need it (a dump has none without --databases)',
   ],
   [
     /^(?:CREATE(?: OR REPLACE)?|DROP) (?:DATABASE|SCHEMA)\b/,
-    'a migration belongs to one database, which exists: leave this out, and make other databases where the accounts are made',
+    'a migration belongs to one database, which already exists: remove this statement, and create other databases where you create the accounts',
   ],
   [
     /^LOAD (?:DATA|XML) (?:LOW_PRIORITY |CONCURRENT )?LOCAL\b/,
-    'a file beside the migrator is no part of the migration: write its rows as INSERT, or leave LOCAL out and have the server read a file of its own',
+    'a local file is not part of the migration: write its rows as INSERT, or remove LOCAL so that the server reads a file of its own',
   ],
-  [/^(?:SOURCE|TEE|SYSTEM)\b/, 'this is a command of the mariadb client, not SQL: leave it out'],
+  [/^(?:SOURCE|TEE|SYSTEM)\b/, 'this is a command of the mariadb client, not SQL: remove it'],
 ];
 
 /** Variables that would separate a statement from its journal entry. */
 const refusedVariables: ReadonlyMap<string, string> = new Map([
-  [
-    'AUTOCOMMIT',
-    'each statement is committed together with its entry in the journal: leave autocommit as it is',
-  ],
-  [
-    'COMPLETION_TYPE',
-    'the journal commits, and must go on in the same connection: leave completion_type as it is',
-  ],
-  ['SQL_LOG_BIN', 'replicas would have the journal without the change: leave sql_log_bin as it is'],
-  ['WSREP_ON', 'other nodes would have the journal without the change: leave wsrep_on as it is'],
+  ['AUTOCOMMIT', 'each statement is committed together with its journal entry: do not change autocommit'],
+  ['COMPLETION_TYPE', 'the journal needs the connection after each commit: do not change completion_type'],
+  ['SQL_LOG_BIN', 'replicas would have the journal without the change: do not change sql_log_bin'],
+  ['WSREP_ON', 'other nodes would have the journal without the change: do not change wsrep_on'],
 ]);
 
 /** How many words are needed to classify a statement. A SET may be much longer. */
@@ -124,7 +118,7 @@ function countingRefusal(sql: string): string | undefined {
   const [, name] = /\b(ROW_COUNT|FOUND_ROWS) \(/.exec(words) ?? [];
   return (
     name &&
-    `${name}() would tell of the journal, which is written in between: put both statements between BEGIN NOT ATOMIC and END`
+    `${name}() would report on the journal write between two statements: put both statements between BEGIN NOT ATOMIC and END`
   );
 }
 

@@ -21,7 +21,7 @@ export function unclearBackslashes(files: readonly MigrationFile[], sqlMode: str
     return unclear
       ? [
           `${file}:${unclear.line}: statement ${unclear.index} has a backslash, and the server's sql_mode has ${mode}: ` +
-            'begin the file with SET sql_mode = …, with or without it, to say how it is meant',
+            'begin the file with SET sql_mode = …, with or without it, to make its meaning explicit',
         ]
       : [];
   });

@@ -40,9 +40,7 @@ const vanishedSeconds = 30;
 export async function connect(url: string, signal?: AbortSignal): Promise<Target> {
   const { database, host, port } = parseConnectionUrl(url);
   if (database === undefined) {
-    throw new UserError(
-      `the database URL ${redacted(url)} names no database: write it behind the last slash`,
-    );
+    throw new UserError(`the database URL ${redacted(url)} names no database: add it after the last slash`);
   }
   signal?.throwIfAborted();
   // We create the socket ourselves, because the driver's way of closing it waits for the other side.

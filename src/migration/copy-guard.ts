@@ -10,7 +10,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { errorNumber } from '../database/server-error.ts';
+import { errorNumber, isFatal } from '../database/server-error.ts';
 import { alteredTable, chosenAlgorithm, optimisesTable } from './altered-table.ts';
 import { reasonOf } from './connect.ts';
 import type { Expectation } from './journal-writing.ts';
@@ -84,7 +84,7 @@ async function sendWithoutCopy(
     await restore();
     return result;
   } catch (error) {
-    if ((error as { fatal?: unknown }).fatal === true) throw error;
+    if (isFatal(error)) throw error;
     await restore();
     if (!notSupported.has(errorNumber(error) ?? 0)) throw error;
     throw new AlterationRefused(copyText(table, reasonOf(error)), { cause: error });
@@ -94,7 +94,7 @@ async function sendWithoutCopy(
 function requireInstant(table: LargeTable, { statement, expected }: GuardedStatement): void {
   if (isAllowed(statement, 'stalls-cluster') || expected?.isInstant === true) return;
   const isUnknown = expected?.isInstant === undefined && !optimisesTable(statement.sql);
-  const what = isUnknown ? 'may stop (without a shadow that is not known)' : 'would stop';
+  const what = isUnknown ? 'may block (this is unknown without a shadow database)' : 'would block';
   throw new AlterationRefused(
     `every write of the cluster ${what} for roughly ${secondsToWrite(table.bytes)} s, to other tables too, ` +
       `while this one is altered on all nodes: ${describe(table)}. ${wayOut('stalls-cluster')}`,
@@ -122,7 +122,7 @@ function isAllowed({ allowances }: Statement, rule: Rule): boolean {
 }
 
 function copyText(table: LargeTable, reason: string): string {
-  return `${table.name} would be copied, ${describe(table)}, and nobody could write to it meanwhile (${reason}). ${wayOut('copies-table')}`;
+  return `${table.name} would be copied, ${describe(table)}, and writes to it would block meanwhile (${reason}). ${wayOut('copies-table')}`;
 }
 
 function describe({ rows, bytes }: LargeTable): string {
@@ -130,5 +130,5 @@ function describe({ rows, bytes }: LargeTable): string {
 }
 
 function wayOut(rule: Rule): string {
-  return `Add a column and fill it by a backfill instead, or allow it above the statement: -- holdfast: allow ${rule} REASON`;
+  return `Add a column and fill it with a backfill instead, or allow it above the statement: -- holdfast: allow ${rule} REASON`;
 }

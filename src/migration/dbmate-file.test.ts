@@ -40,10 +40,10 @@ test('what dbmate would not run is told with its line', () => {
   const problems = (text: string): unknown[] =>
     readUpSections(text).problems.map(({ line, message }) => [line, message]);
   assert.deepEqual(problems('-- x\nSELECT 1;\n-- migrate:up\nSELECT 2;'), [
-    [2, 'nothing but comments may stand before -- migrate:up'],
+    [2, 'only comments may come before -- migrate:up'],
   ]);
   assert.deepEqual(problems('-- migrate:down\n\n-- migrate:up\n'), [
-    [1, '-- migrate:down stands before -- migrate:up'],
+    [1, '-- migrate:down comes before -- migrate:up'],
   ]);
   assert.deepEqual(problems('-- migrate:up\n-- migrate:down\n-- migrate:down\n'), [
     [3, '-- migrate:down has no -- migrate:up of its own'],

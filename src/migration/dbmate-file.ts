@@ -84,9 +84,9 @@ function emptied(text: string): string {
 function problemsBefore(before: string): UpSections['problems'] {
   const [down] = marksOf(before);
   if (down)
-    return [{ line: lineAt(before, down.start), message: '-- migrate:down stands before -- migrate:up' }];
+    return [{ line: lineAt(before, down.start), message: '-- migrate:down comes before -- migrate:up' }];
   const early = before.split('\n').findIndex((line) => !/^\s*(?:--.*)?$/.test(line));
-  const message = 'nothing but comments may stand before -- migrate:up';
+  const message = 'only comments may come before -- migrate:up';
   return early === -1 ? [] : [{ line: early + 1, message }];
 }
 

@@ -67,11 +67,11 @@ export function canonical(version: string): string {
 
 function wrongName(file: string): string {
   if (/^U\d/.test(file))
-    return 'migrations are not undone: move it out of the folder, and write a new one to change things back';
+    return 'undo migrations are not supported: move it out of the folder, and write a new migration that reverts the change';
   if (/^B\d/.test(file)) {
-    return 'a baseline file of Flyway is not read: name it V…, and say from which version an existing database starts';
+    return 'Flyway baseline files are not supported: name it V…, and say from which version an existing database starts';
   }
-  if (callbackName.test(file)) return 'a callback of Flyway is not run: move it out of the folder';
+  if (callbackName.test(file)) return 'Flyway callbacks are not supported: move it out of the folder';
   const hint = suggestion(file);
   return `a migration is named V1__what_it_does.sql${hint === undefined ? '' : `; did you mean ${hint}?`}`;
 }

@@ -67,7 +67,7 @@ export async function requirePacketSize(
     const tooLong = file.statements.find(({ sql }) => Buffer.byteLength(tagged(sql)) >= bytes);
     if (!tooLong) continue;
     throw new UserError(
-      `${file.file}:${tooLong.line}: statement ${tooLong.index} is longer than the ${bytes} bytes that the server takes: ` +
+      `${file.file}:${tooLong.line}: statement ${tooLong.index} is longer than the ${bytes} bytes that the server accepts: ` +
         'split it, or raise max_allowed_packet',
     );
   }

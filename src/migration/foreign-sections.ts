@@ -26,7 +26,7 @@ export function undoingSection(
     if (tool === undefined) continue;
     return {
       line: text.slice(0, index).split('\n').length,
-      message: `what follows undoes the migration for ${tool}, and would be run here: leave it out`,
+      message: `this starts a down migration for ${tool}, which Holdfast would run too: remove it`,
     };
   }
   return undefined;

@@ -5,7 +5,7 @@
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { errorNumber } from '../database/server-error.ts';
+import { errorNumber, isFatal } from '../database/server-error.ts';
 
 const syntaxError = 1064;
 const mode = 'IGNORE_SPACE';
@@ -40,7 +40,7 @@ async function outcomeOf<Result>(work: () => Promise<Result>): Promise<Outcome<R
     return { result: await work() };
   } catch (error) {
     // A lost connection cannot be retried.
-    if ((error as { fatal?: unknown }).fatal === true) throw error;
+    if (isFatal(error)) throw error;
     return { error };
   }
 }

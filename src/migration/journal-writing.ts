@@ -98,7 +98,9 @@ function update(
     sql: `UPDATE ${table} SET ${change} WHERE version = ? AND statement = ? AND epoch = ?`,
     values: [...values, file.version, statement.index, lease.epoch],
     otherwise: () =>
-      new LeaseLost(`its row for ${file.file}, statement ${statement.index}, is another's now`),
+      new LeaseLost(
+        `its row for ${file.file}, statement ${statement.index}, now belongs to another migrator`,
+      ),
   };
 }
 

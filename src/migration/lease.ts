@@ -25,7 +25,7 @@ import { statementTag } from './statement-tag.ts';
 export class LeaseLost extends OperationError {
   constructor(what: string) {
     super(
-      `another migrator has taken over, since this one was not heard of for too long (${what}); it goes on`,
+      `another migrator has taken over, because this one was unresponsive for too long (${what}); that migrator continues the run`,
     );
   }
 }
@@ -93,7 +93,7 @@ export class HeldLease {
     return {
       sql: `UPDATE ${this.#table} SET beats = beats + 1, seen = ? WHERE id = 1 AND epoch = ?`,
       values: [this.clock.now(), this.epoch],
-      otherwise: () => new LeaseLost(`epoch ${this.epoch} is over`),
+      otherwise: () => new LeaseLost(`epoch ${this.epoch} has expired`),
     };
   }
 
@@ -164,7 +164,7 @@ function tell({ waiting }: LeaseRequest, { holder }: LeaseRow, told: string | un
 
 function tooLong({ holder }: LeaseRow, database: string): OperationError {
   return new OperationError(
-    `another migrator (${holder?.name ?? 'unknown'}) has the lease of ${database}: wait for it to end`,
+    `another migrator (${holder?.name ?? 'unknown'}) holds the lease of ${database}: wait for it to finish`,
   );
 }
 

@@ -48,7 +48,7 @@ async function passLock(
     isReady =
       (await waitsForLock(from, to.threadId)) || (await Promise.race([isSettled, delay(pollMs, false)]));
   await release();
-  if (!(await taken)) throw new OperationError('another migrator has taken the lock; it goes on');
+  if (!(await taken)) throw new OperationError('another migrator has taken the lock and continues the run');
 }
 
 /** Uses SHOW PROCESSLIST, because a migration's session settings can make a SELECT fail but not this. */

@@ -46,8 +46,8 @@ export async function takeLock(connection: Connection, request: LockRequest): Pr
     }
     if (performance.now() > giveUpAt) {
       throw new OperationError(
-        `another migrator has been at work on ${request.database} for more than ${Math.round(request.waitMs / 1000)} s: ` +
-          `${describeHolder(holder)}. Wait for it to end, or end it with KILL`,
+        `another migrator has been running on ${request.database} for more than ${Math.round(request.waitMs / 1000)} s: ` +
+          `${describeHolder(holder)}. Wait for it to finish, or stop it with KILL`,
       );
     }
     await sleepOrThrow(retryMs, request.signal);
@@ -99,7 +99,7 @@ export async function getLock(connection: Connection, name: string, seconds = 0)
 }
 
 function describeHolder(holder: LockHolder | undefined): string {
-  if (!holder) return 'it has just gone';
+  if (!holder) return 'it has just finished';
   const from = holder.host === undefined ? '' : ` from ${holder.host}`;
   return `connection ${holder.connection}${from}`;
 }

@@ -150,6 +150,6 @@ export async function tellLockedRows(
     kind: 'note',
     text:
       `${file.file}:${statement.line}: the application can't write to ${describeLocked(locked)}, until this statement is done: ` +
-      'a file marked "-- holdfast: backfill TABLE by KEY" goes through them in chunks',
+      'a file with "-- holdfast: backfill TABLE by KEY" processes them in chunks',
   });
 }

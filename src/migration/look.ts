@@ -99,8 +99,8 @@ async function countedHints(
   if (files.length === 0) return [];
   const names = files.map(({ file = '' }) => file).join(', ');
   return [
-    `${names}: was counted as applied, not run here: if the database has what it says now, say so by a baseline ` +
-      'for the version at which it is: holdfast migrate baseline VERSION DIR --reason WHY',
+    `${names}: was recorded as applied, and not run by Holdfast: if the database matches its current content, set a baseline ` +
+      'at the current version: holdfast migrate baseline VERSION DIR --reason WHY',
   ];
 }
 

@@ -63,9 +63,9 @@ export function readMarks(marks: readonly SplitMark[], split: readonly SplitStat
 }
 
 function misplaced({ place, text }: SplitMark): string | undefined {
-  if (place === 'inside') return 'a mark for Holdfast stands above a statement, not inside one';
-  if (place === 'beside') return 'a mark for Holdfast stands on a line of its own, above its statement';
-  return text.startsWith('--') ? undefined : 'a mark for Holdfast is written -- holdfast: …';
+  if (place === 'inside') return 'a Holdfast directive must be above a statement, not inside one';
+  if (place === 'beside') return 'a Holdfast directive must be on its own line, above its statement';
+  return text.startsWith('--') ? undefined : 'a Holdfast directive is written -- holdfast: …';
 }
 
 function parseMark(text: string): Mark | string {
@@ -73,20 +73,20 @@ function parseMark(text: string): Mark | string {
   switch (verb) {
     case 'contract':
     case 'repeatable':
-      return rest === '' ? { kind: verb } : `"${verb}" stands alone, without "${rest}"`;
+      return rest === '' ? { kind: verb } : `"${verb}" takes no arguments: remove "${rest}"`;
     case 'backfill':
       return parseBackfill(rest);
     case 'allow':
       return parseAllowance(rest);
     default:
-      return `there is no mark "${verb}": write one of ${understood}`;
+      return `there is no directive "${verb}": use one of ${understood}`;
   }
 }
 
 function parseBackfill(text: string): Mark | string {
   const { table, key, rows } = backfillMark.exec(text)?.groups ?? {};
   if (table === undefined || key === undefined) {
-    return 'a backfill names its table and the unique key to walk along: -- holdfast: backfill members by id, 1000 rows';
+    return 'a backfill names its table and a unique key: -- holdfast: backfill members by id, 1000 rows';
   }
   const chunk = rows === undefined ? defaultRows : Number(rows);
   if (chunk < 1 || chunk > mostRows) return `a chunk has 1 to ${mostRows} rows`;
@@ -99,8 +99,8 @@ function unquoted(name: string): string {
 
 function parseAllowance(text: string): Mark | string {
   const { rule, reason } = allowMark.exec(text)?.groups ?? {};
-  if (rule === undefined) return 'an allowance names a rule and a reason: -- holdfast: allow RULE REASON';
-  if (reason === undefined) return `the allowance of ${rule} needs a reason behind it`;
+  if (rule === undefined) return '"allow" needs a rule and a reason: -- holdfast: allow RULE REASON';
+  if (reason === undefined) return `"allow ${rule}" needs a reason after it`;
   return { kind: 'allow', allowance: { rule, reason } };
 }
 
@@ -116,12 +116,12 @@ interface Receivers {
 function give(mark: Mark, { after }: SplitMark, { said, phases }: Receivers): string | undefined {
   if (mark.kind === 'contract' || mark.kind === 'backfill') {
     if (after > 0) return `"${mark.kind}" is for the whole file: write it above the first statement`;
-    if (phases.length > 0) return 'a file has one phase: this is the second mark for it';
+    if (phases.length > 0) return 'a file has one phase: this is its second phase directive';
     phases.push(mark);
     return undefined;
   }
   const statement = said[after];
-  if (!statement) return `"${mark.kind}" stands above a statement, but none follows`;
+  if (!statement) return `"${mark.kind}" must be above a statement, but none follows`;
   if (mark.kind === 'repeatable') statement.repeatable = true;
   else statement.allowances.push(mark.allowance);
   return undefined;
@@ -134,7 +134,7 @@ function chunkProblems(split: readonly SplitStatement[]): SplitProblem[] {
     .map(({ line }) => ({
       line,
       message:
-        'a statement of a backfill changes the rows of one chunk: UPDATE, INSERT, REPLACE or DELETE … WHERE key BETWEEN @chunk_first AND @chunk_last',
+        'a backfill statement must change only the rows of one chunk: UPDATE, INSERT, REPLACE or DELETE … WHERE key BETWEEN @chunk_first AND @chunk_last',
     }));
 }
 

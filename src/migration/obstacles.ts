@@ -18,8 +18,8 @@ function otherOrder(files: readonly MigrationFile[]): string[] {
     return before === undefined || before < file
       ? []
       : [
-          `${file}: dbmate would run it before ${before}, by the names, and Holdfast after it, by the numbers: ` +
-            'give all numbers the same length, with zeros in front',
+          `${file}: dbmate would run it before ${before}, by name, and Holdfast after it, by number: ` +
+            'give all numbers the same length, with leading zeros',
         ];
   });
 }

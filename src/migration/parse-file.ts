@@ -41,7 +41,9 @@ export function parseFile({ file, content, name }: NamedFile, placeholders?: Pla
   const cutOff = obstacles.length === 0 ? split.problems.filter(({ isCutOff }) => isCutOff) : [];
   const problems = [...marks.problems, ...cutOff].map((problem) => placed(file, problem));
   if (kind === 'repeatable' && marks.phase !== 'expand')
-    problems.push(`${file}: a repeatable migration belongs to no phase: leave the mark "${marks.phase}" out`);
+    problems.push(
+      `${file}: a repeatable migration belongs to no phase: remove the directive "${marks.phase}"`,
+    );
   if (split.statements.length === 0) notes.push('has no statement: nothing of it is applied');
   const read = split.statements.map((statement) => withValues(statement, placeholders));
   const unclear = [
@@ -106,7 +108,7 @@ function applicableText(format: NamedFile['name']['format'], content: Uint8Array
 }
 
 const notUtf8 =
-  'is not UTF-8: save text as UTF-8; binary data, which that would change, is written in hexadecimal digits ' +
+  'is not UTF-8: save it as UTF-8, and write binary data in hexadecimal ' +
   '(mariadb-dump does so with --hex-blob)';
 
 interface ReadStatement extends SplitStatement {

@@ -83,7 +83,7 @@ export function replacePlaceholders(
 /** Returns the message for a placeholder without a value. */
 export function missingValue({ prefix, suffix }: Placeholders, name: string): string {
   return (
-    `${prefix}${name}${suffix} is a placeholder of Flyway without a value: in a file ${placeholderFile} beside the migrations write ` +
-    `flyway.placeholders.${name}=VALUE, or flyway.placeholderReplacement=false when the text is meant as it stands`
+    `${prefix}${name}${suffix} is a Flyway placeholder without a value: in a file ${placeholderFile} beside the migrations write ` +
+    `flyway.placeholders.${name}=VALUE, or flyway.placeholderReplacement=false if the text is meant literally`
   );
 }

@@ -91,7 +91,7 @@ test('a database that is ahead by a contract can not be worked on by what the co
   );
   assert.match(
     summary(statuses, false).problem ?? '',
-    /V2__b\.sql is applied and not among the migrations any more/,
+    /V2__b\.sql is applied but no longer among the migrations/,
   );
   assert.equal(planMigrations(one, contract, live).kind, 'refused');
   const failed = contract.map((row) =>
@@ -171,7 +171,7 @@ test('an interrupted data change was rolled back, unless a table has no transact
   assert.deepEqual(plan.files[0]?.recovery, { kind: 'not-applied' });
   const unclear = planMigrations(set, rows, { ...live, notTransactional: ['old'] });
   assert.ok(unclear.kind === 'refused');
-  assert.match(unclear.problems.join(), /can't be known: .* no transactions \(old\)/);
+  assert.match(unclear.problems.join(), /can't be known: .* non-transactional tables \(old\)/);
 });
 
 test('an interrupted statement that commits by itself and hides in the schema is left to a human', () => {
@@ -219,7 +219,7 @@ test('an interrupted statement is named with where to learn more, but not while 
   assert.equal(state, 'interrupted');
   assert.match(
     problem ?? '',
-    /^V2__b\.sql:1: statement 2 \(CREATE TABLE b \(x INT\)\) was interrupted: holdfast migrate run goes on/,
+    /^V2__b\.sql:1: statement 2 \(CREATE TABLE b \(x INT\)\) was interrupted: holdfast migrate run resumes/,
   );
   const running = summary(statuses, true);
   assert.deepEqual(

@@ -138,7 +138,7 @@ function editedBackfill(
   if (backfill && isProgressOf(row.chunks, statement, backfill)) return undefined;
   return (
     `${file}:${statement.line}: statement ${statement.index} has been run for ${row.chunks.rows} rows and was edited since, ` +
-    'or its mark was: put it back as it was; or mark it "-- holdfast: repeatable" to begin with the first row again'
+    'or its directive was: restore it, or add "-- holdfast: repeatable" to restart from the first row'
   );
 }
 
@@ -274,7 +274,7 @@ function interruptionText(file: MigrationFile, rows: readonly JournalRow[]): str
   const place = statement ? `${file.file}:${statement.line}` : file.file;
   const text = statement ? ` (${shownStatement(statement.sql)})` : '';
   return (
-    `${place}: statement ${row.statement}${text} was interrupted: holdfast migrate run goes on from there, ` +
+    `${place}: statement ${row.statement}${text} was interrupted: holdfast migrate run resumes from there, ` +
     "or says why it can't and what to do"
   );
 }

@@ -88,6 +88,6 @@ function linesOf(
   needing: Statement | undefined,
 ): Pick<PreviewedStatement, 'changes'> {
   if (!needing) return changes === undefined ? {} : { changes };
-  const warning = `if the run is interrupted behind it, the file can't go on by itself: statement ${needing.index} (line ${needing.line}) needs what ends with the connection`;
+  const warning = `if the run is interrupted after it, the file can't resume by itself: statement ${needing.index} (line ${needing.line}) needs session state that is lost with the connection`;
   return { changes: [...(changes ?? []), warning] };
 }

@@ -48,11 +48,11 @@ export function describeProgress(event: MigrationProgress): string {
     case 'statement':
       return `${event.file}:${event.line}: statement ${event.statement} of ${event.statements}`;
     case 'blocked':
-      return `${event.file}:${event.line}: blocked (${event.reason}), try ${event.attempt}`;
+      return `${event.file}:${event.line}: blocked (${event.reason}), attempt ${event.attempt}`;
     case 'backfill':
       return `${event.file}:${event.line}: ${describeBackfill(event)}`;
     case 'throttled':
-      return `${event.file}:${event.line}: the backfill rests (${event.reason})`;
+      return `${event.file}:${event.line}: the backfill is paused (${event.reason})`;
     case 'recovered':
       return `${event.file}:${event.line}: an interrupted statement was found ${event.outcome}`;
     case 'applied':
@@ -62,7 +62,7 @@ export function describeProgress(event: MigrationProgress): string {
 
 function describeHolder({ holder, lease }: Extract<MigrationProgress, { kind: 'waiting' }>): string {
   const who = [
-    ...(lease === undefined ? [] : [`${lease.name}, at work since ${lease.since.toISOString()}`]),
+    ...(lease === undefined ? [] : [`${lease.name}, running since ${lease.since.toISOString()}`]),
     ...(holder === undefined ? [] : [`connection ${holder.connection} from ${holder.host ?? 'elsewhere'}`]),
   ];
   return who.length === 0 ? '' : ` (${who.join('; ')})`;

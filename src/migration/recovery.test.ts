@@ -47,7 +47,7 @@ function outcome(row: JournalRow, schema: LiveSchema, file = alter): string {
   return recovery.kind === 'unclear' ? recovery.reason : recovery.kind;
 }
 
-test('one schema change is applied when the schema is as after it, and not applied when as before it', () => {
+test('one schema change is applied when the schema matches the state after it, and not applied when as before it', () => {
   assert.equal(outcome(rowOf(alter), live('after')), 'applied');
   assert.equal(outcome(rowOf(alter), live('before')), 'not-applied');
 });
@@ -55,9 +55,15 @@ test('one schema change is applied when the schema is as after it, and not appli
 test('a schema that is neither stops with what each object was to be and is', () => {
   const changes = [{ object: 'table t', expected: 'a\nnew', found: 'a' }];
   const neither = live('other', { changes, objects: new Map([['table t', 'a\nodd']]) });
-  assert.match(outcome(rowOf(alter), neither), /neither as before it nor as after it[^]*- new[^]*\+ odd/);
+  assert.match(
+    outcome(rowOf(alter), neither),
+    /neither the state before it nor the state after it[^]*- new[^]*\+ odd/,
+  );
   const elsewhere = live('other', { changes, objects: new Map([['table t', 'a\nnew']]) });
-  assert.match(outcome(rowOf(alter), elsewhere), /table t: is as after it[^]*another part of the schema/);
+  assert.match(
+    outcome(rowOf(alter), elsewhere),
+    /table t: matches the state after it[^]*another part of the schema/,
+  );
 });
 
 test('what leaves no trace, and what does several things, is never judged by the schema', () => {
@@ -93,7 +99,7 @@ test('a statement that was never committed is run again, unless a table keeps wh
   const row = rowOf(alter, { began: false });
   assert.equal(outcome(row, live('other')), 'not-applied');
   const kept = live('before', { notTransactional: ['log'] });
-  assert.match(outcome(row, kept), /may have changed tables that have no transactions \(log\)/);
+  assert.match(outcome(row, kept), /may have changed non-transactional tables \(log\)/);
 });
 
 test('a repeatable statement is run again whatever the schema is, unless it was another one', () => {

@@ -47,7 +47,7 @@ export function interruptedStatement(file: MigrationFile, row: JournalRow, live:
 /** Returns the outcome, or the reason why it cannot be determined. */
 function bySchema(sql: string, row: JournalRow, live: LiveSchema): Recovery | string {
   if (live.elsewhere !== undefined)
-    return `it commits by itself, and this database shows no trace of ${live.elsewhere}`;
+    return `it commits implicitly, and this database shows no trace of ${live.elsewhere}`;
   const { fingerprintAfter } = row;
   if (fingerprintAfter === undefined) return byWords(sql, row, live);
   return byFingerprints(sql, { ...row, fingerprintAfter }, live);
@@ -57,7 +57,7 @@ function bySchema(sql: string, row: JournalRow, live: LiveSchema): Recovery | st
 function rolledBack(file: MigrationFile, row: JournalRow, { notTransactional }: LiveSchema): Recovery {
   if (notTransactional.length === 0) return { kind: 'not-applied' };
   const tables = notTransactional.join(', ');
-  return unclear(file, row, `it may have changed tables that have no transactions (${tables})`);
+  return unclear(file, row, `it may have changed non-transactional tables (${tables})`);
 }
 
 /** An edited statement may run if the original was a single schema change that had no effect. */
@@ -77,13 +77,13 @@ function byFingerprints(
   if (row.fingerprintBefore === after) {
     // The statement dropped at most a temporary table, which vanished with its connection anyway.
     if (dropsTables(sql) && live.fingerprint === after) return { kind: 'not-applied' };
-    return 'it commits by itself and leaves no trace in the schema';
+    return 'it commits implicitly and leaves no trace in the schema';
   }
   if (row.isSingle !== true) return 'it does several things and commits in between';
   if (live.fingerprint === after) return { kind: 'applied' };
   if (live.fingerprint === row.fingerprintBefore) return { kind: 'not-applied' };
   const lines = live.changes === undefined ? [] : describeChanges(live.changes, live.objects);
-  return ['the schema is neither as before it nor as after it', ...lines].join('\n    ');
+  return ['the schema matches neither the state before it nor the state after it', ...lines].join('\n    ');
 }
 
 /** Without a prediction, only its keywords can show that it is a single schema change. */
@@ -91,15 +91,15 @@ function byWords(sql: string, row: JournalRow, live: LiveSchema): Recovery | str
   const isUnchanged = row.fingerprintBefore === live.fingerprint;
   if (isAtomicSchemaChange(sql)) return { kind: isUnchanged ? 'not-applied' : 'applied' };
   const schema = isUnchanged ? 'the schema is as it was before' : 'the schema has changed since';
-  return `it commits by itself, perhaps in several steps, and ${schema}`;
+  return `it commits implicitly, perhaps in several steps, and ${schema}`;
 }
 
 /** Describes the current state of each object that the statement was predicted to change. */
 function describeChanges(changes: SchemaChange, objects: Schema): string[] {
   const lines = changes.flatMap(({ object, expected, found: before }) => {
     const now = objects.get(object);
-    if (now === expected) return [`${object}: is as after it`];
-    if (now === before) return [`${object}: is as before it`];
+    if (now === expected) return [`${object}: matches the state after it`];
+    if (now === before) return [`${object}: matches the state before it`];
     return describeDifference([difference(object, expected, now)]);
   });
   const isElsewhere = changes.every(({ object, expected, found }) =>
@@ -118,7 +118,7 @@ function unclear(file: MigrationFile, row: JournalRow, why: string): Recovery {
     kind: 'unclear',
     reason:
       `${place}: statement ${row.statement} was interrupted, and whether it has been applied can't be known: ${why}.\n` +
-      `    Look at the database. If all of it is there: holdfast migrate repair --applied ${name} --reason WHY. ` +
-      `If nothing of it is: holdfast migrate repair --not-applied ${name} --reason WHY. Then run the migrations again`,
+      `    Inspect the database. If it is fully applied: holdfast migrate repair --applied ${name} --reason WHY. ` +
+      `If none of it is: holdfast migrate repair --not-applied ${name} --reason WHY. Then run the migrations again`,
   };
 }

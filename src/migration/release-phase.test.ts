@@ -42,7 +42,7 @@ test('a file behind a contract is told with both names: it can come neither befo
 });
 
 test('whoever applies a contract by hand is told what it means', () => {
-  assert.match(contractWarning([file('1'), file('2', 'contract')]) ?? '', /^V2: .*no way back/);
+  assert.match(contractWarning([file('1'), file('2', 'contract')]) ?? '', /^V2: .*cannot roll back/);
   assert.equal(contractWarning([file('1'), file('2', 'backfill')]), undefined);
 });
 

@@ -45,7 +45,7 @@ export function divideByContract<Entry>(
 function tooFar(contract: string, behind: string): string {
   return (
     `${behind} comes after the contract ${contract}, which waits until no instance of an older version is left. ` +
-    `Release the files up to ${contract} first, then the rest; or give ${contract} the higher version if it was applied nowhere yet`
+    `Release the files up to ${contract} first, then the rest; or give ${contract} the higher version if it has not been applied anywhere yet`
   );
 }
 
@@ -65,8 +65,8 @@ export function hasContract(files: readonly ContractFile[], version: string): bo
 /** Explains why a version without these contract files cannot become active once they are applied. */
 export function closedWayText(files: string): string {
   return (
-    `${files} is applied and not among the migrations any more, so this version can't work. ` +
-    'Put the file back; what it took away comes back by a new one'
+    `${files} is applied but no longer among the migrations, so this version can't work. ` +
+    'Put the file back; to restore what it removed, write a new migration'
   );
 }
 
@@ -87,7 +87,7 @@ export function contractWarning(files: readonly Pick<MigrationFile, 'file' | 'ph
   const names = files.filter(({ phase }) => phase === 'contract').map(({ file }) => file);
   if (names.length === 0) return undefined;
   return (
-    `${names.join(', ')}: a contract takes away what the version before needs: ` +
-    'instances of that version fail from now on, and there is no way back to it'
+    `${names.join(', ')}: a contract migration removes what the previous version needs: ` +
+    'instances of that version fail from now on, and you cannot roll back to it'
   );
 }

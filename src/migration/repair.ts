@@ -43,6 +43,6 @@ export async function repairMigration(options: RepairOptions): Promise<void> {
     const [[account]] = await connection.query<RowDataPacket[]>('SELECT USER() AS name');
     const by = `${options.by} (${String(account?.['name'])})`;
     if (!(await journal.repair({ version, statement, outcome, by, reason }, lease)))
-      throw new UserError(`${name} has become applied meanwhile: there is nothing to repair`);
+      throw new UserError(`${name} was applied in the meantime: there is nothing to repair`);
   });
 }

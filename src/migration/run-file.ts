@@ -1,6 +1,7 @@
 /** Applies the pending statements of one file. */
 
 import type { Connection } from 'mysql2/promise';
+import { isFatal } from '../database/server-error.ts';
 import { runBackfill } from './backfill/run-backfill.ts';
 import { reasonOf } from './connect.ts';
 import type { Expectations } from './expectations.ts';
@@ -10,7 +11,7 @@ import type { PlannedFile } from './plan.ts';
 import { runStatement, type Workplace } from './run-statement.ts';
 import { mayLeaveTraces } from './session-traces.ts';
 import type { Rehearsed } from './shadow/rehearsal.ts';
-import { connectionLost, isFatal } from './statement-error.ts';
+import { connectionLost } from './statement-error.ts';
 import { keepingRows } from './tables/converted-rows.ts';
 
 /** A file whose last statement was applied. */
@@ -73,7 +74,7 @@ async function repeat(connection: Connection, file: MigrationFile, statement: St
     await connection.query(statement.sql);
   } catch (error) {
     if (isFatal(error)) throw connectionLost({ file, statement }, error);
-    const reason = `it was to be repeated for what it had left in the connection of an earlier run: ${reasonOf(error)}`;
+    const reason = `it failed when it was rerun to restore the session of an earlier run: ${reasonOf(error)}`;
     throw new MigrationFailure(file, statement, reason, { cause: error });
   }
 }

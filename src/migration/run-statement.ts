@@ -7,13 +7,14 @@
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import type { SeveralServers } from '../app/several-servers.ts';
 import { sleepOrThrow } from '../base/sleep.ts';
+import { isFatal } from '../database/server-error.ts';
 import { isAtomicSchemaChange, isPlainSetting, leadingWords } from './allowed-statement.ts';
 import type { ConnectionBeside } from './connection-beside.ts';
 import { sendGuarded, type LargeTables } from './copy-guard.ts';
 import { schemaFingerprint } from './fingerprint.ts';
 import { readEitherWay } from './ignored-space.ts';
-import type { Journal } from './journal.ts';
 import type { Expectation } from './journal-writing.ts';
+import type { Journal } from './journal.ts';
 import { LeaseLost, type HeldLease } from './lease.ts';
 import { tellLockedRows } from './locked-rows.ts';
 import { MigrationFailure } from './migration-failure.ts';
@@ -26,7 +27,6 @@ import {
   connectionLost,
   explained,
   isBlocked,
-  isFatal,
   pauseBefore,
   rollBack,
 } from './statement-error.ts';

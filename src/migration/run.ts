@@ -8,12 +8,13 @@ import { CleanSession } from './clean-session.ts';
 import type { Target } from './connect.ts';
 import { ConnectionBeside } from './connection-beside.ts';
 import { Expectations } from './expectations.ts';
+import { schemaFingerprint } from './fingerprint.ts';
 import { requireClearText, requireFitting, requirePacketSize } from './fitting.ts';
 import { setForDatabase } from './flyway-in-use.ts';
 import { Journal } from './journal.ts';
 import type { HeldLease } from './lease.ts';
-import { lookAndPlan, pendingSteps, type Site } from './look.ts';
 import { holdLocks, type LockWishes } from './locks.ts';
+import { lookAndPlan, pendingSteps, type Site } from './look.ts';
 import { MigrationRefused } from './migration-failure.ts';
 import type { MigrationFile, MigrationSet } from './migration-set.ts';
 import { OwnCommits } from './own-commits.ts';
@@ -22,9 +23,8 @@ import type { ReportProgress } from './progress.ts';
 import type { LiveSchema } from './recovery.ts';
 import type { ReleasePhase } from './release-phase.ts';
 import { leavesTraces, runFile, type AppliedFile } from './run-file.ts';
-import { foresightNote, tellSurprise } from './run-notes.ts';
 import type { Workplace } from './run-statement.ts';
-import type { ForeseenSteps } from './shadow/foresight.ts';
+import type { ForeseenSteps, Foresight } from './shadow/foresight.ts';
 import type { ShadowSettings } from './shadow/performed-rehearsal.ts';
 import { readTableSizes, smallBytes } from './table-sizes.ts';
 import { readOwnTopology } from './tables/own-topology.ts';
@@ -167,7 +167,7 @@ function announce({ foresight, notes }: GuardedPlan, progress: ReportProgress): 
 /** Waits for the dry run, because its result is cached only if it finishes. */
 async function tellUnfinished({ progress }: Workplace, steps: ForeseenSteps | undefined): Promise<void> {
   const reason = await steps?.finish();
-  if (reason !== undefined) progress({ kind: 'note', text: `the shadow did not come to the end: ${reason}` });
+  if (reason !== undefined) progress({ kind: 'note', text: `the dry run did not finish: ${reason}` });
 }
 
 async function workplace(
@@ -219,4 +219,28 @@ async function tellRest({ connection, journal, lease }: Workplace): Promise<void
   } catch {
     // The connection or the lease is lost.
   }
+}
+
+/** Returns the message about the dry run, if there is anything to say before the statements run. */
+function foresightNote(foresight: Foresight): string | undefined {
+  if (foresight.kind === 'unknown')
+    return `no dry run on a shadow database (${foresight.reason}): an interrupted statement will be judged by its keywords`;
+  if (foresight.drift.length === 0) return undefined;
+  const names = foresight.drift.map(({ object }) => object).join(', ');
+  return `the schema differs from what the files produce: ${names}`;
+}
+
+/** Reports a successful run whose resulting schema differs from the shadow's. */
+async function tellSurprise(
+  { beside, database, progress }: Workplace,
+  planned: readonly PlannedFile[],
+  expected: Expectations,
+): Promise<void> {
+  const last = pendingSteps(planned).at(-1);
+  const after = last && expected.known(last.statement)?.after;
+  if (after === undefined || (await schemaFingerprint(await beside.connection(), database)) === after) return;
+  progress({
+    kind: 'note',
+    text: 'everything is applied, but the schema differs from the dry run: holdfast migrate verify shows where',
+  });
 }

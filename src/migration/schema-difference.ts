@@ -37,7 +37,7 @@ export function describeDifference(differences: readonly ObjectDifference[]): st
 /** Formats a statement's changes for the user, with `-` for old lines and `+` for new ones. */
 export function describeChange(change: SchemaChange): string[] {
   return change.flatMap(({ object, expected: after, found: before }) => {
-    if (before === undefined) return [`${object}: is made`];
+    if (before === undefined) return [`${object}: is created`];
     if (after === undefined) return [`${object}: is dropped`];
     return [`${object}: is changed`, ...lineDifference(before, after).map((line) => `  ${line}`)];
   });

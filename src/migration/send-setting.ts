@@ -1,6 +1,7 @@
 /** Sends a session setting. The server refuses some settings, such as binlog_format, inside a transaction. */
 
 import type { Connection } from 'mysql2/promise';
+import { isFatal } from '../database/server-error.ts';
 
 /**
  * Sends it in the open transaction. If that fails, it rolls back the still empty transaction and retries.
@@ -10,7 +11,7 @@ export async function sendSetting(connection: Connection, sql: string): Promise<
   try {
     return (await connection.query(sql))[0];
   } catch (error) {
-    if ((error as { fatal?: unknown }).fatal === true) throw error;
+    if (isFatal(error)) throw error;
     await connection.query('ROLLBACK');
     return (await connection.query(sql))[0];
   }

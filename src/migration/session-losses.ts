@@ -49,7 +49,7 @@ type Found = Omit<Loss, 'needing'> | undefined;
 function valueLost(needing: Statement, variables: SessionVariables): Found {
   const since = variables.lostSince(needing);
   const why =
-    'uses a value that the connection had before it was ended. Write the value into the statement, or compute it there';
+    'uses a session value that was lost with the previous connection. Write the value into the statement, or compute it there';
   return since === undefined ? undefined : { since, why };
 }
 
@@ -57,7 +57,7 @@ function preparedLost({ sql }: Statement, prepared: PreparedStatements): Found {
   const { verb, name } = preparation(sql);
   const known = prepared.get(name);
   if (verb !== 'EXECUTE' || !known || known.isSame) return undefined;
-  const why = `executes ${name}, which was prepared in a connection that has ended, from a text that may be another now. Prepare it again above that statement`;
+  const why = `executes ${name}, which was prepared in a lost connection, from text that may have changed. Prepare it again above that statement`;
   return { since: known.statement.index, why };
 }
 
@@ -69,14 +69,14 @@ function tableLost({ sql }: Statement, key: string, table: TemporaryTable): Foun
   // If the table is only dropped, an empty stand-in will do.
   if (isMadeAnew || (!isRenamed && dropsTables(sql))) return undefined;
   const why =
-    `may need the temporary table ${name}, which has ended with the connection that made it. Make it again above that ` +
+    `may need the temporary table ${name}, which was lost with the connection that created it. Create it again above that ` +
     `statement, from what is in the database now (DROP TEMPORARY TABLE IF EXISTS ${name}; CREATE TEMPORARY TABLE ${name} …)`;
   return { since, why };
 }
 
 function resultLost({ sql, index }: Statement): Found {
   const why =
-    'uses the result of a statement before it, which has ended with its connection. Write the value into the statement, or compute it there';
+    'uses the result of an earlier statement, which was lost with its connection. Write the value into the statement, or compute it there';
   const readsResult = /\b(?:LAST_INSERT_ID|FOUND_ROWS|ROW_COUNT)\s*\(/i.test(sql);
   return readsResult && index > 1 ? { since: 1, why } : undefined;
 }

@@ -19,7 +19,7 @@ function before(from: number, sql: string): readonly string[] | string {
 test('settings are repeated on a new connection, and a computed value that is needed is missed', () => {
   const sql = "SET NAMES utf8mb4; SET @n = 1; SET @now = NOW(); SELECT 1; SELECT @now; SELECT 'x';";
   assert.deepEqual(before(6, sql), ['SET NAMES utf8mb4', 'SET @n = 1']);
-  assert.match(String(before(5, sql)), /^V1__x\.sql:1: statement 5 uses a value that the connection had/);
+  assert.match(String(before(5, sql)), /^V1__x\.sql:1: statement 5 uses a session value that was lost/);
   assert.match(String(before(2, 'INSERT INTO t VALUES (1); SELECT LAST_INSERT_ID();')), /uses the result/);
   assert.deepEqual(before(1, 'SELECT LAST_INSERT_ID();'), []);
 });
@@ -36,7 +36,7 @@ test('a setting that was put together from others is repeated, also a role', () 
 test('a computed value is not missed where it is computed anew, or may be', () => {
   const again = 'SET @n = (SELECT 1 FROM t); SELECT @n; SET @n = (SELECT 2 FROM t); SELECT @n;';
   assert.deepEqual(before(3, again), []);
-  assert.match(String(before(2, again)), /statement 2 uses a value/);
+  assert.match(String(before(2, again)), /statement 2 uses a session value/);
   const marked = '-- holdfast: repeatable\nSET @n = (SELECT 1 FROM t);\nSELECT 1; SELECT @n;';
   assert.deepEqual(before(3, marked), ['SET @n = (SELECT 1 FROM t)']);
   assert.match(
@@ -50,7 +50,7 @@ test('a temporary table is not missed in silence by statements that would take a
   const sql =
     'CREATE TEMPORARY TABLE log AS SELECT id FROM log; DO SLEEP(3); DELETE FROM log WHERE id < 3; INSERT INTO a SELECT id FROM log;';
   const reason =
-    /^V1__x\.sql:1: statement 3 may need the temporary table log, which has ended .*\(DROP TEMPORARY TABLE IF EXISTS log; CREATE/;
+    /^V1__x\.sql:1: statement 3 may need the temporary table log, which was lost .*\(DROP TEMPORARY TABLE IF EXISTS log; CREATE/;
   assert.match(String(before(2, sql)), reason);
   assert.match(String(before(4, sql)), /statement 4 may need the temporary table log/);
   assert.match(String(before(2, 'CREATE TEMPORARY TABLE `a b` AS SELECT 1; CALL p();')), /table `a b`/);

@@ -15,7 +15,7 @@ function source(
 }
 
 const notUtf8 =
-  'is not UTF-8: save text as UTF-8; binary data, which that would change, is written in hexadecimal digits (mariadb-dump does so with --hex-blob)';
+  'is not UTF-8: save it as UTF-8, and write binary data in hexadecimal (mariadb-dump does so with --hex-blob)';
 
 /** What is told when none of the files is applied yet. */
 function problems(...sources: { file: string; content: Uint8Array }[]): string[] {
@@ -84,11 +84,11 @@ test('all problems are told at once, each with its file', () => {
     ),
     [
       '3.sql: a migration is named V1__what_it_does.sql',
-      'U1__undo.sql: migrations are not undone: move it out of the folder, and write a new one to change things back',
+      'U1__undo.sql: undo migrations are not supported: move it out of the folder, and write a new migration that reverts the change',
       'V1__a.sql: has version 1, as V01__b.sql has: give it one of its own',
       `V5__latin1.sql:2: ${notUtf8}`,
       'V6__open.sql:2: the quoted text that begins here has no end',
-      'V7__commit.sql:2: each statement is committed together with its entry in the journal: leave transaction control out',
+      'V7__commit.sql:2: each statement is committed together with its journal entry: remove the transaction control',
       'v2_c.sql: a migration is named V1__what_it_does.sql; did you mean V2__c.sql?',
     ],
   );
@@ -131,7 +131,7 @@ test("golang-migrate's files are read as they are, and what undoes them is left 
       ['10', 'b', '000010_b.up.sql'],
     ],
   );
-  assert.deepEqual(set.notes, ['migrations are not undone: files left alone, *.down.sql: 2']);
+  assert.deepEqual(set.notes, ['down migrations are not run; ignored *.down.sql files: 2']);
 });
 
 test("of dbmate's files only the up block is applied, with the lines of the file", () => {
@@ -176,9 +176,9 @@ test('what another tool has run is no error, but is told when it is to be run he
   assert.deepEqual(
     obstaclesOf(set, set.files).map((text) => text.slice(0, 55)),
     [
-      'V1__dump.sql:2: locked tables would shut the journal out',
-      'V3__goose.sql:3: what follows undoes the migration for goose',
-      'V4__site.sql:1: ${site} is a placeholder of Flyway without',
+      'V1__dump.sql:2: locked tables would block the journal: ',
+      'V3__goose.sql:3: this starts a down migration for goose',
+      'V4__site.sql:1: ${site} is a Flyway placeholder without',
     ].map((text) => text.slice(0, 55)),
   );
   assert.deepEqual(obstaclesOf(set, set.files.slice(1, 2)), []);
@@ -212,13 +212,13 @@ test('without a flyway.conf ${name} in quotes and comments is text, with the has
 
 test('${name} is a placeholder without a flyway.conf where it is no SQL, or Flyway has migrated the database', () => {
   const bare = parseMigrations('m', [source('V1__a.sql', 'CREATE TABLE app_${prefix} (id INT)')]);
-  assert.match(obstaclesOf(bare, bare.files).join(), /^V1__a\.sql:1: \$\{prefix\} is a placeholder/);
+  assert.match(obstaclesOf(bare, bare.files).join(), /^V1__a\.sql:1: \$\{prefix\} is a Flyway placeholder/);
   const quoted = parseMigrations('m', [
     source('V1__a.sql', "SELECT '${a}'"),
     source('V2__b.sql', "SELECT '${b}'"),
   ]);
   const set = withFlywayPlaceholders(quoted, new Set(['1']));
-  assert.match(obstaclesOf(set, set.files).join(), /^V2__b\.sql:1: \$\{b\} is a placeholder/);
+  assert.match(obstaclesOf(set, set.files).join(), /^V2__b\.sql:1: \$\{b\} is a Flyway placeholder/);
 });
 
 test('a placeholder gets its value, with which only a repeatable file becomes another one', () => {
@@ -256,7 +256,10 @@ test('repeatable files come in the order of their descriptions, as for Flyway', 
 
 test('a file that Flyway runs by a condition is told, other settings of one file change nothing', () => {
   const conditions = source('V1__a.sql.conf', 'executeInTransaction=false\nshouldExecute=${env}==test');
-  assert.match(problems(source('V1__a.sql'), conditions).join(), /^V1__a\.sql\.conf:2: Flyway leaves/);
+  assert.match(
+    problems(source('V1__a.sql'), conditions).join(),
+    /^V1__a\.sql\.conf:2: Flyway runs this migration conditionally/,
+  );
   assert.deepEqual(problems(source('V1__a.sql'), source('V1__a.sql.conf', 'encoding=UTF-8')), []);
 });
 
@@ -268,7 +271,7 @@ test('a folder keeps to one manner of names', () => {
       source('3_c.sql', '-- migrate:up\nSELECT 1;\n-- migrate:down\n'),
     ),
     [
-      '0002_b.up.sql (golang-migrate), 3_c.sql (dbmate), V1__a.sql (flyway): files are named in more than one manner: keep to one in a folder',
+      '0002_b.up.sql (golang-migrate), 3_c.sql (dbmate), V1__a.sql (flyway): the files use more than one naming convention: use only one in a folder',
     ],
   );
   assert.deepEqual(
@@ -293,9 +296,9 @@ test('files of Flyway that are no migrations are told with what to do', () => {
   assert.deepEqual(
     problems(source('B5__base.sql'), source('afterMigrate.sql'), source(`R__${'é'.repeat(201)}.sql`)),
     [
-      'B5__base.sql: a baseline file of Flyway is not read: name it V…, and say from which version an existing database starts',
+      'B5__base.sql: Flyway baseline files are not supported: name it V…, and say from which version an existing database starts',
       `R__${'é'.repeat(201)}.sql: the name is too long (200)`,
-      'afterMigrate.sql: a callback of Flyway is not run: move it out of the folder',
+      'afterMigrate.sql: Flyway callbacks are not supported: move it out of the folder',
     ],
   );
 });
@@ -352,18 +355,18 @@ test('a mark that is not understood, or stands where it means nothing, is an err
       source('R__a.sql', '-- holdfast: contract\nSELECT 1;'),
     ),
     [
-      'R__a.sql: a repeatable migration belongs to no phase: leave the mark "contract" out',
-      'V1__a.sql:1: there is no mark "contrct": write one of contract, backfill TABLE by KEY, repeatable, allow RULE REASON',
+      'R__a.sql: a repeatable migration belongs to no phase: remove the directive "contract"',
+      'V1__a.sql:1: there is no directive "contrct": use one of contract, backfill TABLE by KEY, repeatable, allow RULE REASON',
       'V2__a.sql:2: "contract" is for the whole file: write it above the first statement',
-      'V3__a.sql:1: a mark for Holdfast stands on a line of its own, above its statement',
-      'V4__a.sql:2: a mark for Holdfast stands above a statement, not inside one',
-      'V4__a.sql:4: "repeatable" stands above a statement, but none follows',
-      'V5__a.sql:1: the allowance of drops-column needs a reason behind it',
-      'V5__a.sql:2: a mark for Holdfast is written -- holdfast: …',
-      'V6__a.sql:2: a file has one phase: this is the second mark for it',
-      'V7__a.sql:1: a backfill names its table and the unique key to walk along: -- holdfast: backfill members by id, 1000 rows',
+      'V3__a.sql:1: a Holdfast directive must be on its own line, above its statement',
+      'V4__a.sql:2: a Holdfast directive must be above a statement, not inside one',
+      'V4__a.sql:4: "repeatable" must be above a statement, but none follows',
+      'V5__a.sql:1: "allow drops-column" needs a reason after it',
+      'V5__a.sql:2: a Holdfast directive is written -- holdfast: …',
+      'V6__a.sql:2: a file has one phase: this is its second phase directive',
+      'V7__a.sql:1: a backfill names its table and a unique key: -- holdfast: backfill members by id, 1000 rows',
       'V8__a.sql:1: a chunk has 1 to 100000 rows',
-      'V9__a.sql:2: a statement of a backfill changes the rows of one chunk: UPDATE, INSERT, REPLACE or DELETE … WHERE key BETWEEN @chunk_first AND @chunk_last',
+      'V9__a.sql:2: a backfill statement must change only the rows of one chunk: UPDATE, INSERT, REPLACE or DELETE … WHERE key BETWEEN @chunk_first AND @chunk_last',
     ],
   );
 });

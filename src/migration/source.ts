@@ -50,7 +50,7 @@ async function notesOnFolders(folder: string, entries: readonly Dirent[]): Promi
   for (const { name } of entries.filter((entry) => entry.isDirectory())) {
     const path = join(folder, name);
     if ((await readdir(path)).some(isSql))
-      notes.push(`${path}: files in folders below are not read: move those that are migrations up`);
+      notes.push(`${path}: subfolders are not read: move any migrations in them up`);
   }
   return notes;
 }
@@ -71,7 +71,7 @@ async function visibleEntries(folder: string): Promise<Dirent[]> {
   } catch (error) {
     const code = errorCode(error);
     if (code !== 'ENOENT' && code !== 'ENOTDIR') throw error;
-    throw new UserError(`there is no folder ${folder} with migrations: make it, or name another`);
+    throw new UserError(`there is no folder ${folder} with migrations: create it, or name another`);
   }
 }
 
@@ -141,8 +141,8 @@ function conditionsIn(source: SourceFile): string[] {
   return line === -1
     ? []
     : [
-        `${source.file}:${line + 1}: Flyway leaves this migration out by a condition, and Holdfast runs every file: ` +
-          'take the line out, or the migration out of the folder',
+        `${source.file}:${line + 1}: Flyway runs this migration conditionally, but Holdfast runs every file: ` +
+          'remove the line, or move the migration out of the folder',
       ];
 }
 
@@ -198,10 +198,10 @@ function folderFormat(read: readonly ReadFile[], { problems, notes }: Findings):
   }
   if (examples.size > 1) {
     const named = [...examples].map(([format, file]) => `${file} (${format})`).join(', ');
-    problems.push(`${named}: files are named in more than one manner: keep to one in a folder`);
+    problems.push(`${named}: the files use more than one naming convention: use only one in a folder`);
   }
   const alone = read.filter(({ name }) => name.kind === 'left-alone').length;
-  if (alone > 0) notes.push(`migrations are not undone: files left alone, *.down.sql: ${alone}`);
+  if (alone > 0) notes.push(`down migrations are not run; ignored *.down.sql files: ${alone}`);
   return examples.keys().next().value ?? 'flyway';
 }
 

@@ -16,7 +16,7 @@ test('a server without room to write is recognised in every way in which it says
   ] as const)
     assert.match(
       explained(serverError(errno, message)),
-      /^(.*) \(the server has no room to write: .*Make room/,
+      /^(.*) \(the server has no room to write: .*Free some space/,
     );
 });
 

@@ -36,12 +36,7 @@ export function explained(error: unknown): string {
   const number = errorNumber(error) ?? 0;
   if (number === refusedByGalera) return `${reason} (${GALERA_REFUSAL})`;
   if (!noRoomErrors.has(number) && !(number === engineError && noRoomInEngine.test(reason))) return reason;
-  return `${reason} (the server has no room to write: its disk is full, or the table has reached a limit. Make room, then run the migrations again)`;
-}
-
-/** Returns whether the driver reports a lost connection. Its other errors leave the connection usable. */
-export function isFatal(error: unknown): boolean {
-  return (error as { fatal?: unknown }).fatal === true;
+  return `${reason} (the server has no room to write: its disk is full, or the table has reached a limit. Free some space, then run the migrations again)`;
 }
 
 /** @returns whether the whole transaction was undone */
@@ -55,7 +50,7 @@ export async function rollBack(connection: Connection): Promise<boolean> {
 
 export function connectionLost({ file, statement }: RowKey, cause: unknown): OperationError {
   return new OperationError(
-    `the connection was lost at ${file.file}:${statement.line} (${reasonOf(cause)}): run the migrations again, they go on from there`,
+    `the connection was lost at ${file.file}:${statement.line} (${reasonOf(cause)}): run the migrations again, and they resume from there`,
     { cause },
   );
 }

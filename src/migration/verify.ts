@@ -53,8 +53,7 @@ export async function verifySchema(options: VerifyOptions): Promise<Verification
     const rows = await journal.rows();
     const applied = historyOf(set, rows, await changedStatements(journal, set, rows));
     const unclear = applied.find(({ file }) => file.unclear !== undefined)?.file.unclear;
-    if (unclear !== undefined)
-      throw new UserError(`what the schema should be can't be found out: ${unclear}`);
+    if (unclear !== undefined) throw new UserError(`the expected schema can't be determined: ${unclear}`);
     const times = clockTimes(set.files, rows);
     const session = await readSession(connection);
     const live = await readSchema(connection, database);
@@ -77,7 +76,7 @@ export async function verifySchema(options: VerifyOptions): Promise<Verification
       return { ...divideUnseen(differences, database, grants), broken, statements: applied.length };
     } catch (error) {
       signal.throwIfAborted();
-      throw new OperationError(`what the schema should be can't be found out: ${reasonOf(error)}`, {
+      throw new OperationError(`the expected schema can't be determined: ${reasonOf(error)}`, {
         cause: error,
       });
     }

@@ -45,7 +45,7 @@ export function waitVerdict(status: MigrationStatus): WaitVerdict {
     case 'pending':
       return { kind: 'wait', missing: problem === '' ? progress : `${progress}: ${problem}` };
     case 'running':
-      return { kind: 'wait', missing: `${progress}; a migrator is at work` };
+      return { kind: 'wait', missing: `${progress}; a migrator is running` };
     case 'interrupted':
       return { kind: 'wait', missing: `${progress}, which a migrator left unfinished` };
     case 'failed':

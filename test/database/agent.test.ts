@@ -238,7 +238,10 @@ test('the password of the administrator changes too', async () => {
 test('accounts that can not be used leave those in force, and it says so', async () => {
   const { holdfast: _, ...rest } = accounts;
   await pod.mount(rest);
-  await pod.becomes('complaining', ({ problem }) => problem?.includes('lack one named holdfast') === true);
+  await pod.becomes(
+    'complaining',
+    ({ problem }) => problem?.includes('the account holdfast is missing') === true,
+  );
   assert.ok(await pod.admits('holdfast', accounts.holdfast));
   assert.equal((await fetch(`http://127.0.0.1:${pod.probePort}/ready`)).status, 200);
   await pod.mount(accounts);

@@ -33,7 +33,7 @@ async function onSmallVolumes(stack: AsyncDisposableStack) {
   const writer = await sessionAt(primary);
   await writer.run('CREATE TABLE app.blobs (id INT PRIMARY KEY, content LONGBLOB)');
   const logsOf = (id: string) => binlogsIn(join(database.folder, id, 'data'));
-  const clones = (): number => database.told().match(/copies|clones/g)?.length ?? 0;
+  const clones = (): number => database.told().match(/clones/g)?.length ?? 0;
   const allHave = async (count: number): Promise<void> => {
     await database.complete();
     for (const { id } of database.members) {

@@ -41,7 +41,7 @@ const killWhileBehind: Fault = async (database, lease) => {
       return sequenceOf(received) - sequenceOf(gtid) > BEHIND;
     },
   );
-  const said = (): number => database.told().split(/applies what it has received|takes over/).length;
+  const said = (): number => database.told().split(/applies its relay log|takes over/).length;
   const before = said();
   await killServer(database, lease);
   await until(

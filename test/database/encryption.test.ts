@@ -108,12 +108,12 @@ test('no data and no password is on the wire once all servers have the certifica
   await restart(database, 'db-1', { accounts });
   await until(
     () => `a replica says that it can't read\n${database.told()}`,
-    async () => /another certificate/.test((await database.stateOf('db-1'))?.problem ?? ''),
+    async () => /its certificate differs/.test((await database.stateOf('db-1'))?.problem ?? ''),
   );
   await restart(database, 'db-1', { accounts, isNew: true });
   await until(
     () => `a new one gets no copy\n${database.told()}`,
-    () => /db-2 can't be asked: it has another certificate/.test(database.told()),
+    () => /can't reach db-2: its certificate differs/.test(database.told()),
   );
   assert.equal((await database.stateOf('db-1'))?.data?.hasData, false);
 });

@@ -39,11 +39,11 @@ test('one of only two servers stands still: the other tells that it has lost the
     await writers.goOn();
     const frozen = database.serverOf(standby);
     process.kill(frozen, 'SIGSTOP');
-    await told(database, writer, /lost the majority/).finally(() => process.kill(frozen, 'SIGCONT'));
+    await told(database, writer, /lost quorum/).finally(() => process.kill(frozen, 'SIGCONT'));
     await writers.goOn();
     await until(
       () => `${writer} tells of it no more: ${database.told()}`,
-      async () => !(await isTold(database, writer, /lost the majority/)),
+      async () => !(await isTold(database, writer, /lost quorum/)),
     );
     database.start(third);
   }, CLUSTER));

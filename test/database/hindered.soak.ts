@@ -97,7 +97,7 @@ test('a primary whose connections are all taken stays ready, gets another standb
     assert.equal((await agentState(database, id)).state, 'ready');
     await database.want(lease.standby?.id ?? '');
     await database.changed(epoch);
-    assert.match(database.told(), /hands over/);
+    assert.match(database.told(), /switches over/);
     await services[Symbol.asyncDispose]();
     database.start(former);
   }));

@@ -111,7 +111,7 @@ test('the primary ends while the standby has much to apply', () =>
     // Once a second; by the fifth time the former primary has been free to go on itself.
     await until(
       () => `the standby waits for what it has received: ${database.told()}`,
-      () => database.told().split('applies what it has received').length > 5,
+      () => database.told().split('applies its relay log').length > 5,
     );
     standby.destroy();
     await writers.goOn();
@@ -222,7 +222,7 @@ test('the primary ends with a change of the schema that nobody has acknowledged,
   await database.changed(lease.epoch);
   database.start(primary);
   await follows(database, primary);
-  assert.match(database.told(), /can't take back/);
+  assert.match(database.told(), /can't roll back/);
 });
 
 for (const who of ['the primary', 'everybody'] as const)

@@ -37,7 +37,7 @@ for (const [topology, differences] of [
       assert.ok(await isAnybody(admin, 'User sleep'), 'other writes were acknowledged during it');
       await write;
       assert.equal((await database.changed(epoch)).primary, standby?.id);
-      assert.doesNotMatch(database.told(), /ends its server/);
+      assert.doesNotMatch(database.told(), /(?:ends|kills|stops) its server/);
     }, differences));
 
 test('a primary that hangs is not killed while nobody could replace it', () =>

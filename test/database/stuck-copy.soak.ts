@@ -36,6 +36,6 @@ test('a server whose copy has stopped all writes is ended', async () => {
   const kill = (): void => database.killServer('db-1');
   const server = { connect, kill } as unknown as MemberServer;
   await endStuck(server, { admin: ADMIN, log: (line) => void said.push(line) }, AbortSignal.timeout(TIMEOUT));
-  assert.match(said.join('\n'), /a copy of its data has stopped all writes/);
+  assert.match(said.join('\n'), /a clone of its data has blocked all writes/);
   await Promise.all([writing, copying]);
 });

@@ -85,7 +85,7 @@ async function restartServer(database: ReplicatedDatabase, id: string): Promise<
 
 /** A primary that is killed with an unacknowledged write to a MEMORY table can't roll it back, so that clone is expected. */
 function clones(database: ReplicatedDatabase): string[] {
-  const lines = database.told().match(/^.*its data is not that of the others.*$/gm) ?? [];
+  const lines = database.told().match(/^.*its data needs a re-clone.*$/gm) ?? [];
   return lines.filter((line) => !line.includes('Cannot truncate the binary log'));
 }
 

@@ -18,7 +18,7 @@ async function reported(database: ReplicatedDatabase, id: string): Promise<strin
     () => `${id} tells what only it had: ${database.told()}`,
     async () => {
       const { problem = '', applies } = (await database.stateOf(id)) ?? {};
-      file = /only it had.* see (\S+\.sql)/.exec(problem)?.[1];
+      file = /errant transactions.* see (\S+\.sql)/.exec(problem)?.[1];
       return applies === true && file !== undefined;
     },
   );

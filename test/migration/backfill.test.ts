@@ -156,21 +156,21 @@ const refused: readonly (readonly [
     'CREATE TABLE t (id INT PRIMARY KEY, n INT NOT NULL DEFAULT 0) ENGINE = MyISAM',
     't by id',
     count('t', 'id'),
-    /the table t has no transactions/,
+    /the table t is not transactional/,
   ],
   [
     'a statement that changes the key',
     `${table}; INSERT INTO t (id) VALUES (1), (2)`,
     't by id',
     'UPDATE t SET id = id + 1000 WHERE id BETWEEN @chunk_first AND @chunk_last',
-    /it changes `id`, along which it walks/,
+    /it changes `id`, the key of the backfill/,
   ],
   [
     'a statement that adds rows to the table that it walks',
     'CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, n INT NOT NULL); INSERT INTO t (n) VALUES (1), (2)',
     't by id',
     'INSERT INTO t (n) SELECT n + 1 FROM t WHERE id BETWEEN @chunk_first AND @chunk_last',
-    /it adds rows to `app`\.`t`, the table that it walks/,
+    /it adds rows to `app`\.`t`, the table being backfilled/,
   ],
 ];
 for (const [name, before, mark, statement, why] of refused) {

@@ -90,7 +90,10 @@ test('what a statement has left in a table without transactions of another datab
       await withDatabase(server, async () => {
         const set = setOf({ ...files, 'V3__x.sql': `INSERT INTO ${into} VALUES (1, 1), (2, 1);` });
         await assert.rejects(run(set), /a part of the statement may have been applied/);
-        await assert.rejects(run(set), /statement 1 was interrupted[^]*have no transactions \(other\.log\)/);
+        await assert.rejects(
+          run(set),
+          /statement 1 was interrupted[^]*non-transactional tables \(other\.log\)/,
+        );
       });
       assert.deepEqual(await rows('SELECT id, line FROM other.log'), [[1, 1]]);
     }

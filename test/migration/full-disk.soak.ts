@@ -65,7 +65,10 @@ for (const [name, sql] of [
         await disk.fill(roomLeft);
         await assert.rejects(run(database, set), (error) => {
           assert.ok(error instanceof MigrationFailure, String(error));
-          assert.match(error.message, /^V1__alter\.sql:2: .*the server has no room to write.*Make room/);
+          assert.match(
+            error.message,
+            /^V1__alter\.sql:2: .*the server has no room to write.*Free some space/,
+          );
           // Nobody tries it again by himself: each time the disk would be full for the application too.
           return !error.mayPass;
         });

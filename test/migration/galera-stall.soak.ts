@@ -120,7 +120,7 @@ test('lint foretells it as an error, which the file may allow', async () => {
 for (const sql of ['ALTER TABLE big MODIFY n BIGINT NOT NULL;', 'CREATE INDEX by_n ON big (n);']) {
   test(`a run refuses it on all nodes unless it is allowed: ${sql}`, async () => {
     const before = await definitions();
-    await assert.rejects(run(sql), /every write of the cluster would stop .* allow stalls-cluster REASON/);
+    await assert.rejects(run(sql), /every write of the cluster would block .* allow stalls-cluster REASON/);
     assert.deepEqual(await definitions(), before);
     await run(`-- holdfast: allow stalls-cluster nobody is awake\n${sql}`);
     const [one, other] = await definitions();

@@ -286,12 +286,12 @@ ALTER TABLE members CHANGE name title VARCHAR(100) NOT NULL;`,
   assert.deepEqual(
     found.map(
       ({ file, line, severity, message }) =>
-        `${file}:${line} ${severity} ${message.replace(/ any more.*/, '')}`,
+        `${file}:${line} ${severity} ${message.replace(/(?<= works).*/, '')}`,
     ),
     [
-      'V2__rename.sql:1 error the DELETE trigger of members does not work',
-      'V3__contract.sql:2 error the view names does not work',
-      'V3__contract.sql:2 error the DELETE trigger of members does not work',
+      'V2__rename.sql:1 error the DELETE trigger of members no longer works',
+      'V3__contract.sql:2 error the view names no longer works',
+      'V3__contract.sql:2 error the DELETE trigger of members no longer works',
     ],
   );
 });
@@ -306,7 +306,7 @@ test('a live schema that the files do not lead to is copied, and that is said', 
     });
     const report = await lintMigrations({ set, url, recording, shadow: { temporary, searchPath }, signal });
     assert.deepEqual(short(report), ['V2__drop.sql:1 error breaks-statement by name']);
-    assert.match(report.unchecked.join(), /do not lead to the live schema: it was copied without rows/);
+    assert.match(report.unchecked.join(), /do not produce the live schema: it was copied without rows/);
   }));
 
 test('without a recording it says what could not be checked', async () => {

@@ -11,11 +11,11 @@ import { lintSteps } from '../../src/migration/lint/lint-steps.ts';
 import { lockRule } from '../../src/migration/lint/lock-finding.ts';
 import { tryStatement } from '../../src/migration/lint/lock-trial.ts';
 import type { Parameter, RecordedStatement } from '../../src/migration/lint/recording.ts';
-import { standaloneSettings } from '../../src/migration/lint/standalone-settings.ts';
+import { standaloneSettings } from '../../src/migration/lint/situation.ts';
 import type { Step } from '../../src/migration/shadow/rehearsal.ts';
 import { startShadow, type ShadowServer } from '../../src/migration/shadow/shadow-server.ts';
-import { queriesOf, readCorpus, type CorpusChange, type CorpusQuery } from './corpus/corpus.ts';
 import { inSoak } from '../support/soak.ts';
+import { queriesOf, readCorpus, type CorpusChange, type CorpusQuery } from './corpus/corpus.ts';
 import { lintFolder } from './lint-folder.ts';
 import { setOf } from './support.ts';
 

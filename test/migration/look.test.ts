@@ -37,7 +37,7 @@ async function migrate(...args: string[]): Promise<{ code: number | null; stdout
 test('a bare folder is planned, applied and verified, and a drift is shown', async () => {
   const planned = await migrate('plan', folder);
   assert.equal(planned.code, 0, planned.stderr);
-  assert.match(planned.stdout, /V1__t\.sql:1: CREATE TABLE t .*\n {4}table t: is made\n/);
+  assert.match(planned.stdout, /V1__t\.sql:1: CREATE TABLE t .*\n {4}table t: is created\n/);
   assert.match(planned.stdout, /V2__u\.sql:1: ALTER .*\n {4}table t: is changed\n(.*\n)* {6}\+ +`name` text/);
   assert.deepEqual((await migrate('run', folder)).code, 0);
   assert.match((await migrate('plan', folder)).stdout, /nothing is pending/);

@@ -151,14 +151,14 @@ test('statements of both protocols are recorded without data, and find what a ch
     assert.ok(unfilled.findings.every(({ rule }) => rule !== 'fails'));
     assert.match(
       unfilled.unchecked.join(),
-      /what made-up rows .* would show: with them V2__change\.sql:1 fails/,
+      /what synthetic rows .* would show: with them V2__change\.sql:1 fails/,
     );
     const blind = await lint(url, breaking);
     assert.deepEqual(
       blind.findings.map(({ rule, severity }) => `${severity} ${rule}`),
       ['warning removes-name'],
     );
-    assert.match(blind.unchecked.join(), /there is no recording of what it sends; make one/);
+    assert.match(blind.unchecked.join(), /there is no recording of what it sends; create one/);
   }));
 
 test('no secret that an application sends is in a recording', () =>
@@ -195,7 +195,7 @@ test('a second recording on a server is refused, and names the first', () =>
     await recorded(database, async () => {
       await assert.rejects(
         recordStatements({ url: server.url(), durationMs: 1, signal: never, progress: () => undefined }),
-        /another recording is at work on this server \(connection \d+\)/,
+        /another recording is running on this server \(connection \d+\)/,
       );
     });
   }));
@@ -205,7 +205,7 @@ test('a general log that is on already is left alone', () =>
     await admin.query('SET GLOBAL general_log = ON');
     await assert.rejects(
       recordStatements({ url: server.url(), durationMs: 1, signal: never, progress: () => undefined }),
-      /general log is on already/,
+      /general log is already on/,
     );
     assert.deepEqual(await rows('SELECT @@GLOBAL.general_log'), [[1]]);
     await admin.query('SET GLOBAL general_log = OFF');

@@ -82,7 +82,7 @@ test('beside a mariadbd of another series there is no shadow; that and what is l
       assert.equal(notes.length, 1);
       assert.match(
         notes[0] ?? '',
-        /^without a shadow \(.*5\.5\.68.*\): an interrupted statement will be judged by its words$/,
+        /^no dry run on a shadow database \(.*5\.5\.68.*\): an interrupted statement will be judged by its keywords$/,
       );
       assert.deepEqual(await rows('SELECT * FROM t ORDER BY id'), whole);
     } finally {

@@ -67,7 +67,7 @@ test('without a phase everything is applied in order, and what that means is tol
     assert.deepEqual(notes, [], 'on an empty database there is no version before');
     const next = setOf({ ...release, 'V4__no_y.sql': '-- holdfast: contract\nALTER TABLE a DROP COLUMN y;' });
     await run(next, { progress });
-    assert.match(notes.join(), /^V4__no_y\.sql: .*no way back/);
+    assert.match(notes.join(), /^V4__no_y\.sql: .*cannot roll back/);
   }));
 
 test('a version from before an applied contract is refused, by who runs it and by who waits', () =>
@@ -82,7 +82,7 @@ test('a version from before an applied contract is refused, by who runs it and b
         waiting: (missing) => assert.fail(`waits: ${missing}`),
       });
     const isClosed = (error: unknown): boolean =>
-      error instanceof MigrationRefused && /V3__no_x\.sql is applied and not among/.test(error.message);
+      error instanceof MigrationRefused && /V3__no_x\.sql is applied but no longer among/.test(error.message);
     await run(before);
     await run(setOf(release), { phase: 'expand' });
     await wait();

@@ -48,7 +48,7 @@ test('a replica that does not answer is waited for, and whoever stops the run en
     await assert.rejects(run(setOf(files), { replicas, progress, signal: stop.signal }), {
       message: 'enough',
     });
-    assert.match(waits.join(), new RegExp(`^the replica 127.0.0.1:${port} can't be asked: .*ECONNREFUSED`));
+    assert.match(waits.join(), new RegExp(`^the replica 127.0.0.1:${port} can't be queried: .*ECONNREFUSED`));
     assert.deepEqual(await rows(changed), [[0]]);
   }));
 

@@ -144,7 +144,7 @@ test('a database that was changed by hand is copied, and what differs is told', 
       },
     });
     assert.equal(notes.length, 1);
-    assert.match(notes[0] ?? '', /not what the files lead to: table member/);
+    assert.match(notes[0] ?? '', /differs from what the files produce: table member/);
     // The foreign key of the second statement has no row to refer to on the copy: it is known to change no schema.
     assert.deepEqual(
       await rows(
@@ -220,6 +220,6 @@ test('without a shadow the reason is told and the migrations run', () =>
     assert.equal(notes.length, 1);
     assert.match(
       notes[0] ?? '',
-      /without a shadow \(.+\): an interrupted statement will be judged by its words/,
+      /no dry run on a shadow database \(.+\): an interrupted statement will be judged by its keywords/,
     );
   }));

@@ -222,7 +222,7 @@ test('files in folders below, hidden ones and what is no SQL are left alone, the
       ['V1__a.sql'],
     );
     assert.deepEqual(set.notes, [
-      `${join(migrations, 'later')}: files in folders below are not read: move those that are migrations up`,
+      `${join(migrations, 'later')}: subfolders are not read: move any migrations in them up`,
     ]);
   } finally {
     await rm(migrations, { recursive: true });

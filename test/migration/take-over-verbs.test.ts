@@ -101,7 +101,7 @@ test("a database of Flyway's is not run on before it is taken over; then what is
   );
   const ran = await migrate('run', folder);
   assert.deepEqual([ran.code, ran.stdout], [0, '1 migration applied, 2 had been before\n'], ran.stderr);
-  assert.doesNotMatch(ran.stderr, /not what the files lead to/);
+  assert.doesNotMatch(ran.stderr, /differs from what the files produce/);
   assert.deepEqual(await rows('SELECT id FROM t ORDER BY id'), [[1], [2]]);
   assert.equal((await migrate('verify', folder)).stdout, 'the schema is what 5 statements lead to\n');
   const again = await migrate('take-over', folder);
@@ -114,7 +114,7 @@ test('what the history does not prove is told, and nothing is written', async ()
   const changed = await folderOf({ ...files, 'V2__n.sql': 'ALTER TABLE t ADD n BIGINT;' });
   const { code, stderr } = await migrate('take-over', changed, '--table', 'our_history');
   assert.equal(code, 2);
-  assert.match(stderr, /V2__n\.sql is not as Flyway has applied it/);
+  assert.match(stderr, /V2__n\.sql has changed since Flyway applied it/);
   assert.deepEqual(await rows("SHOW TABLES LIKE 'holdfast%'"), []);
   assert.match(
     (await migrate('take-over', await folderOf(files))).stderr,
@@ -140,7 +140,7 @@ test('a baseline needs a reason, and what lies above it is run', async () => {
   assert.match(without.stderr, /a baseline needs a reason/);
   assert.match(
     (await migrate('baseline', '7', folder, '--reason', 'x')).stderr,
-    /there is no file of version 7/,
+    /there is no file for version 7/,
   );
   const based = await migrate('baseline', '2', folder, '--reason', 'made by hand', '--json');
   assert.equal(based.code, 0, based.stderr);
@@ -165,7 +165,7 @@ test('a first run leaves alone what no migration has made, and so it is said by 
     'V1__t.sql': 'DROP TABLE IF EXISTS t;\nCREATE TABLE t (id INT);',
   });
   const known =
-    /app has what no migration has made: table migrations, table t\.[^]*baseline VERSION[^]*baseline none/;
+    /app has objects that no migration created: table migrations, table t\.[^]*baseline VERSION[^]*baseline none/;
   for (const verb of ['run', 'plan']) {
     const { code, stderr } = await migrate(verb, folder);
     assert.equal(code, 2);
@@ -179,7 +179,7 @@ test('a first run leaves alone what no migration has made, and so it is said by 
   // The files make t themselves: it can't be somebody else's.
   assert.match(
     (await migrate('baseline', 'none', folder, '--reason', 'x')).stderr,
-    /the files themselves make or change what is there[^]*table t: is not expected/,
+    /the files themselves create or change existing objects[^]*table t: is not expected/,
   );
 });
 
@@ -188,7 +188,7 @@ test('a baseline is compared with the schema, can be said anew, and leaves what 
   const folder = await folderOf(files);
   const tooFar = await migrate('baseline', '3', folder, '--reason', 'so says the wiki');
   assert.equal(tooFar.code, 2);
-  assert.match(tooFar.stderr, /- +`u` int[^]*what the files up to 2 lead to: holdfast migrate baseline 2/);
+  assert.match(tooFar.stderr, /- +`u` int[^]*It matches the files up to 2: holdfast migrate baseline 2/);
   const despite = await migrate(
     'baseline',
     '3',
@@ -256,7 +256,7 @@ CREATE EVENT each_day ON SCHEDULE EVERY 1 DAY DO CALL next_day();
   assert.equal(based.code, 0, based.stderr);
   const folder = await folderOf({ ...made, 'V2__n.sql': 'ALTER TABLE visit ADD n INT;' });
   const ran = await migrate('run', folder);
-  assert.doesNotMatch(ran.stderr, /not what the files lead to/);
+  assert.doesNotMatch(ran.stderr, /differs from what the files produce/);
   const verified = await migrate('verify', folder);
   assert.equal(verified.code, 0, verified.stdout);
 });
@@ -267,7 +267,10 @@ test('a file whose placeholders have no value is taken over, and compared when t
   const folder = await folderOf({ 'V1__t.sql': text });
   const taken = await migrate('take-over', folder);
   assert.equal(taken.code, 0);
-  assert.match(taken.stderr, /could not be found out: V1__t\.sql:1: \$\{prefix\} is a placeholder/);
+  assert.match(
+    taken.stderr,
+    /could not be compared with the files: V1__t\.sql:1: \$\{prefix\} is a Flyway placeholder/,
+  );
   const verified = await migrate('verify', folder);
   assert.equal(verified.code, 2);
   assert.match(verified.stderr, /V1__t\.sql:1: .* flyway\.placeholders\.prefix=VALUE/);
@@ -281,7 +284,7 @@ test('after a take-over from Flyway a placeholder in quotes is not applied as te
   const folder = await folderOf({ ...first, 'V2__site.sql': "INSERT INTO t VALUES ('${site}');" });
   assert.equal((await migrate('take-over', folder)).code, 0);
   const refused = await migrate('run', folder);
-  assert.match(refused.stderr, /V2__site\.sql:1: \$\{site\} is a placeholder/);
+  assert.match(refused.stderr, /V2__site\.sql:1: \$\{site\} is a Flyway placeholder/);
   assert.deepEqual(await rows('SELECT COUNT(*) FROM t'), [[0]]);
 });
 
@@ -299,5 +302,5 @@ test('what is to be known of a folder is told by plan, run and status', async ()
     '0001_a.down.sql': 'DROP TABLE a;',
   });
   for (const verb of ['plan', 'run', 'status'])
-    assert.match((await migrate(verb, folder)).stderr, /migrations are not undone: files left alone/);
+    assert.match((await migrate(verb, folder)).stderr, /down migrations are not run; ignored/);
 });

@@ -81,7 +81,7 @@ test("a database of Flyway's is taken over by checksums", () =>
     assert.ok(history?.tool === 'flyway');
     assert.deepEqual(history.rows[0]?.installedAt, new Date('2026-01-02T03:04:05Z'));
     const [problem] = await taken(admin, { ...files, 'V2__b.sql': 'DELETE FROM a;' });
-    assert.match(problem ?? '', /V2__b\.sql is not as Flyway has applied it/);
+    assert.match(problem ?? '', /V2__b\.sql has changed since Flyway applied it/);
   }));
 
 test("a database of golang-migrate's is taken over by its version", () =>

@@ -123,7 +123,7 @@ test('without a database a run gives up in time with 1, and a wrong option ends 
     assert.equal(code, 1);
     assert.match(
       stderr,
-      /gave up after 1 s: the database mysql:\/\/holdfast-migrator:\*\*\*@.* does not answer/,
+      /gave up after 1 s: the database mysql:\/\/holdfast-migrator:\*\*\*@.* does not respond/,
     );
     assert.equal(await codeOf(run(set, '--wait', 'long')), 2);
   } finally {
@@ -136,7 +136,7 @@ test('run and wait begin before the database does, and end when it is migrated',
   await using waiting = await wait(set);
   await says(waiting, /waiting for 0 s: the database .* can't be reached/);
   await using running = await run(set);
-  await says(running, /does not answer/);
+  await says(running, /does not respond/);
   await server.start();
   assert.equal((await running.ended).code, 0);
   const { code, stdout } = await waiting.ended;
@@ -164,7 +164,7 @@ test('a wait goes on without a journal, behind another migrator, and until the l
   await admin.query('SELECT * FROM member');
   await using running = await run(later);
   await says(running, /blocked/);
-  await says(waiting, /next is V2__name\.sql; a migrator is at work/);
+  await says(waiting, /next is V2__name\.sql; a migrator is running/);
   await admin.query('COMMIT');
   assert.equal((await running.ended).code, 0);
   assert.equal((await waiting.ended).code, 0);

@@ -1,5 +1,6 @@
 /** Authenticates a remote request for an agent's activity report. Pure. */
-import { createHmac, timingSafeEqual } from 'node:crypto';
+import { createHmac } from 'node:crypto';
+import { isSameSecret } from '../../base/digest.ts';
 import type { Account } from '../accounts.ts';
 
 /** A custom header is needed because the Kubernetes API server consumes `authorization`. */
@@ -13,8 +14,5 @@ export function watchProof(password: string): string {
 }
 
 export function provesWatch(proof: string, { password, also = [] }: Account): boolean {
-  const given = Buffer.from(proof);
-  return [password, ...also]
-    .map((one) => Buffer.from(watchProof(one)))
-    .some((right) => right.length === given.length && timingSafeEqual(right, given));
+  return [password, ...also].some((one) => isSameSecret(proof, watchProof(one)));
 }

@@ -35,7 +35,7 @@ export function parseAccounts(database: string, files: AccountFiles): DatabaseAc
   if (empty !== undefined) throw new UserError(`the account ${empty} has an empty password: give it one`);
   const account = (user: string): Account => {
     const password = files[user];
-    if (password === undefined) throw new UserError(`the accounts lack one named ${user}: add its password`);
+    if (password === undefined) throw new UserError(`the account ${user} is missing: add its password`);
     return { user, password, ...othersOf(user, files) };
   };
   return {

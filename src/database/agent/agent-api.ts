@@ -77,7 +77,7 @@ export function agentApi(
     if (!hasCertificate(c) && (await agent.member?.hasPlainMember()) === false)
       return c.text(ONLY_MEMBERS, 403);
     const logged = await agent.member?.logged().catch(() => undefined);
-    return logged === undefined ? c.text('its server does not answer', 503) : c.text(logged);
+    return logged === undefined ? c.text('its server does not respond', 503) : c.text(logged);
   });
   api.get('/copy', async (c) => {
     const { member } = agent;
@@ -85,7 +85,7 @@ export function agentApi(
     const secret = /^Bearer (.*)$/.exec(c.req.header('authorization') ?? '')?.[1] ?? '';
     if (member === undefined || !(await member.logins.mayCopy({ secret, isEncrypted })))
       return c.text(ONLY_MEMBERS, 403);
-    if (!member.mayDonate) return c.text('its data is not proven to be up to date', 503);
+    if (!member.mayDonate) return c.text('its data is not verified to be up to date', 503);
     return stream(c, async (out) => {
       const gone = new AbortController();
       out.onAbort(() => gone.abort());
@@ -105,9 +105,9 @@ export function agentApi(
   api.post('/watch', async (c) => {
     if (!agent.mayWatch(c.req.header(PROOF_HEADER) ?? '')) return c.text('only for the migrator', 403);
     const ms = Number(c.req.query('for'));
-    if (!(ms > 0 && ms <= LONGEST_WATCH)) return c.text(`for is from 1 to ${LONGEST_WATCH}`, 400);
+    if (!(ms > 0 && ms <= LONGEST_WATCH)) return c.text(`"for" must be between 1 and ${LONGEST_WATCH}`, 400);
     const use = await agent.watch(ms);
-    return use === undefined ? c.text('its server does not answer', 503) : c.json(use);
+    return use === undefined ? c.text('its server does not respond', 503) : c.json(use);
   });
   api.get('/state', async (c) => c.json(await state()));
   return api;

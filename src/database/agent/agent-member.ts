@@ -4,34 +4,34 @@
  */
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import type { SeveralServers } from '../../app/several-servers.ts';
 import { messageOf } from '../../base/errors.ts';
 import { hostAndPort } from '../../base/host-and-port.ts';
-import type { SeveralServers } from '../../app/several-servers.ts';
+import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
 import { current, type DatabaseAccounts } from '../accounts.ts';
-import { endStuck } from '../galera/stuck-copy.ts';
 import { GaleraMember } from '../galera/galera-member.ts';
 import { GaleraServer } from '../galera/galera-server.ts';
 import type { GaleraMemberParts } from '../galera/member-parts.ts';
 import type { GaleraOptions } from '../galera/options.ts';
 import { requireGalera } from '../galera/provider.ts';
+import { endStuck } from '../galera/stuck-copy.ts';
 import { AgentServer, type Start } from '../replication/agent-server.ts';
 import { sendCopy, type CopyPlace } from '../replication/copy.ts';
-import type { Meeting } from '../replication/lease-store.ts';
 import { LeaseKeeper } from '../replication/lease-keeper.ts';
-import { Member } from '../replication/member.ts';
+import type { Meeting } from '../replication/lease-store.ts';
 import type { MemberState, Tending } from '../replication/member-parts.ts';
+import { Member } from '../replication/member.ts';
 import { checkTimeout } from '../replication/proxy-config.ts';
 import { longWrite } from '../replication/refuse-writes.ts';
 import { UnsharedFiles } from '../replication/unshared-files.ts';
-import { DiskWatch } from '../storage/disk-watch.ts';
-import { TableWatch } from '../tables/table-watch.ts';
 import type { ServerSupervisor } from '../server/server-supervisor.ts';
 import type { ReplicationOptions } from '../single-server.ts';
+import { DiskWatch } from '../storage/disk-watch.ts';
+import { TableWatch } from '../tables/table-watch.ts';
 import type { AgentSettings, Membership } from './agent-settings.ts';
 import type { ChildServer } from './child-server.ts';
 import { requestCopy } from './copy-request.ts';
-import { handOverFirst } from './hand-over-first.ts';
 import { KnownMembers } from './known-members.ts';
 import { LedProxies } from './led-proxies.ts';
 import { MemberLogins } from './member-logins.ts';
@@ -53,7 +53,7 @@ export interface AgentMemberParts {
   readonly supervisor: ServerSupervisor;
   readonly settings: AgentSettings;
   readonly searchPath: string;
-  readonly log: (line: string) => void;
+  readonly log: Log;
   readonly signal: AbortSignal;
 }
 
@@ -249,7 +249,7 @@ export class AgentMember {
 
   async #prepareStop(running: Promise<void>): Promise<void> {
     await running;
-    await this.#member.prepareStop?.().catch((error: unknown) => this.#parts.log(messageOf(error)));
+    await this.#member.prepareStop?.().catch((error: unknown) => this.#parts.log(messageOf(error), 'warn'));
   }
 
   /**
@@ -291,7 +291,7 @@ export class AgentMember {
     if (isLeading) {
       await running;
       await passOn(topology, { server, keeper, admin }).catch((error: unknown) => {
-        log(`can't change to ${topology} yet: ${messageOf(error)}`);
+        log(`can't change to ${topology} yet: ${messageOf(error)}`, 'warn');
         // A server that hangs would not shut down cleanly either.
         server.kill();
       });
@@ -301,7 +301,7 @@ export class AgentMember {
     // The old member may have started a server in the meantime.
     await this.#endServer();
     this.#topology = keeper.topology ?? topology;
-    log(`takes part by ${this.#topology} from now on`);
+    log(`switches to the ${this.#topology} topology`);
     this.#keeper = this.#newKeeper();
     this.#member = this.#newMember();
   }
@@ -380,4 +380,21 @@ export class AgentMember {
     const { identity } = this.#members.of(this.#parts.membership.self);
     if (identity !== undefined) await noteServer(identity, pid, isEncrypted);
   }
+}
+
+/** How long the switchover before a shutdown may take, in ms. */
+const SWITCHOVER_TIMEOUT = 10_000;
+const SWITCHOVER_POLL = 10;
+
+/** Switches over before a primary stops, so that writes barely pause. Resolves when that is done or impossible. */
+async function handOverFirst(keeper: LeaseKeeper, self: string): Promise<void> {
+  const limit = AbortSignal.timeout(SWITCHOVER_TIMEOUT);
+  const { lease } = keeper;
+  if (lease === undefined || lease.standby === null) return;
+  if (!(await keeper.change({ wanted: lease.standby.id }, lease))) return;
+  const isOver = (): boolean => {
+    const { primary, state, wanted } = keeper.lease ?? {};
+    return primary === self ? wanted === null : state === 'active';
+  };
+  while (!isOver() && !limit.aborted) await sleep(SWITCHOVER_POLL);
 }

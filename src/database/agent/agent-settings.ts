@@ -116,7 +116,7 @@ function membershipIn(env: Environment): Membership | undefined {
 function topologyIn(env: Environment): SeveralServers {
   const topology = textIn(env, 'HOLDFAST_TOPOLOGY', 'replication');
   if (topology === 'replication' || topology === 'galera') return topology;
-  throw new UserError(`HOLDFAST_TOPOLOGY is replication or galera, not "${topology}"`);
+  throw new UserError(`HOLDFAST_TOPOLOGY must be replication or galera, not "${topology}"`);
 }
 
 function leasePlaceIn(env: Environment): LeasePlace {
@@ -135,5 +135,5 @@ function wholeNumber(env: Environment, name: string, usual: number, most: number
   const text = textIn(env, name, String(usual));
   const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
   if (value >= 1 && value <= most) return value;
-  throw new UserError(`${name} is a whole number from 1 to ${most}, not "${text}"`);
+  throw new UserError(`${name} must be a whole number from 1 to ${most}, not "${text}"`);
 }

@@ -31,19 +31,17 @@ export async function requestCopy(
   request.end();
   const [response] = (await once(request, 'response').catch((cause: unknown) => {
     signal.throwIfAborted();
-    throw new OperationError(`${id} can't be asked for a copy of its data: ${whyNot(cause)}`, { cause });
+    throw new OperationError(`can't request a clone from ${id}: ${whyNot(cause)}`, { cause });
   })) as [IncomingMessage];
   if ((response.headers[MEMBER_HEADER] ?? id) !== id) {
     response.destroy();
-    throw new OperationError(
-      `${id} can't be asked for a copy of its data: another member responds at its address`,
-    );
+    throw new OperationError(`can't request a clone from ${id}: another member responds at its address`);
   }
   if (response.statusCode === 200) return response;
-  throw new OperationError(`${id} gives no copy of its data: ${await text(response)}`);
+  throw new OperationError(`${id} refused to be the donor: ${await text(response)}`);
 }
 
 function whyNot(error: unknown): string {
   const { code = '', message = '' } = error as Partial<NodeJS.ErrnoException>;
-  return /CERT|SSL/.test(code) ? `it has another certificate than this server (${code})` : message;
+  return /CERT|SSL/.test(code) ? `its certificate differs from this server's (${code})` : message;
 }

@@ -23,7 +23,7 @@ export async function makeFolder(folder: string): Promise<void> {
 export async function lockFolder(folder: string, request: Omit<LockRequest, 'path'>): Promise<FileHandle> {
   const file = await lockFile({ ...request, path: join(folder, 'lock') });
   if (file !== undefined) return file;
-  throw new OperationError(`another agent or MariaDB is at work on the data in ${folder}: end it first`);
+  throw new OperationError(`another agent or MariaDB is using the data in ${folder}: stop it first`);
 }
 
 /** Runs `work`, and turns a permission error into a UserError that says who must own the folder. */

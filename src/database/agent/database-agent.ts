@@ -9,19 +9,20 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { defined } from '../../base/defined.ts';
 import { messageOf } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
 import type { DatabaseUse } from '../activity/database-use.ts';
 import { watchFor } from '../activity/database-watch.ts';
 import { provesWatch } from '../activity/watch-request.ts';
-import { volumeProblem } from '../server/diagnosis.ts';
+import { storedData } from '../data-stamp.ts';
 import { pathWithTransfer } from '../galera/transfer.ts';
 import { metricsText } from '../metrics/mysqld-metrics.ts';
 import { showAll } from '../metrics/show-all.ts';
-import type { WantedServer } from '../server/prepare-server.ts';
-import { storedData } from '../data-stamp.ts';
+import type { Meeting } from '../replication/lease-store.ts';
 import { DataGuard, GUARD_INTERVAL_MS } from '../server/data-guard.ts';
 import { mismatchProblem } from '../server/data-record.ts';
-import type { Meeting } from '../replication/lease-store.ts';
+import { volumeProblem } from '../server/diagnosis.ts';
+import type { WantedServer } from '../server/prepare-server.ts';
 import { isRunning } from '../server/server-process.ts';
 import type { ServerState } from '../server/server-state.ts';
 import { ServerSupervisor } from '../server/server-supervisor.ts';
@@ -40,7 +41,7 @@ const lockWaitSeconds = 60;
 /** The timeout of each metrics query, in ms. Prometheus waits 10 s for the whole scrape. */
 const METRICS_TIMEOUT = 2_000;
 const NO_RECORD =
-  'its data directory is empty, and it waits for the controller to say whether the database is new';
+  'its data directory is empty, and it is waiting for the controller to confirm whether the database is new';
 
 export interface AgentParts {
   readonly settings: AgentSettings;
@@ -49,7 +50,7 @@ export interface AgentParts {
   /** The directories to search for programs, in the format of PATH. */
   readonly searchPath: string;
   /** Receives the agent's own log messages. */
-  readonly log: (line: string) => void;
+  readonly log: Log;
   /** Receives MariaDB's output. */
   readonly output: (text: string) => void;
   /** `end` starts a graceful shutdown, and `hurry` then forces it. */
@@ -157,7 +158,9 @@ export class DatabaseAgent {
     });
     [this.#child, this.#server] = [child, server];
     const over = new AbortController();
-    const proxy = this.#runProxy(over.signal).catch((error: unknown) => this.#parts.log(messageOf(error)));
+    const proxy = this.#runProxy(over.signal).catch((error: unknown) =>
+      this.#parts.log(messageOf(error), 'error'),
+    );
     try {
       await this.#awaitRecord();
       if (settings.membership === undefined || meeting === undefined) await this.#keepRunning(child, server);
@@ -276,7 +279,7 @@ export class DatabaseAgent {
     const names = this.#accounts()?.names.join(', ');
     const fine = names === undefined ? this.#said : `MariaDB answers, with the accounts ${names}`;
     const { problem = fine } = this.#observe();
-    if (problem !== this.#said) this.#parts.log(problem);
+    if (problem !== this.#said) this.#parts.log(problem, problem === fine ? 'info' : 'warn');
     this.#said = problem;
   }
 }

@@ -75,7 +75,7 @@ test('a member is believed with the certificate and under its own id, also one o
 test('whatever else has got its address is not believed, and is reported', async (t) => {
   const strangers: [AgentFacts, RegExp][] = [
     [{ self: 'db-3', certificate: GROUP }, /another member responds at its address/],
-    [{ self: 'db-2', certificate: makeGroupCertificate() }, /another certificate/],
+    [{ self: 'db-2', certificate: makeGroupCertificate() }, /its certificate differs/],
     [{ self: 'db-2' }, /^$/],
   ];
   for (const [facts, warning] of strangers) {

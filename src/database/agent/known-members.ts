@@ -1,6 +1,7 @@
 /** A member's view of its peers: their addresses, the state that they report, and what is recorded about them. */
 import { connect } from 'node:net';
 import { OperationError } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
 import type { Meeting } from '../replication/lease-store.ts';
 import type { MemberAddress, MemberState } from '../replication/member-parts.ts';
 import type { MemberSettings } from './agent-settings.ts';
@@ -18,7 +19,7 @@ export interface KnownMembersParts {
   readonly stretch: (ms: number) => number;
   /** Returns the members' shared certificate, which can be rotated at any time. */
   readonly certificate: () => Promise<string | undefined>;
-  readonly log: (line: string) => void;
+  readonly log: Log;
 }
 
 export class KnownMembers {
@@ -85,7 +86,7 @@ export class KnownMembers {
     } catch (error) {
       if (error instanceof WrongPeer && this.#wrongPeers.get(id) !== error.message) {
         this.#wrongPeers.set(id, error.message);
-        this.#parts.log(error.message);
+        this.#parts.log(error.message, 'warn');
       }
       throw error;
     }

@@ -69,14 +69,14 @@ export class MemberClient {
     });
     const [response] = (await once(sent.end(), 'response').catch((cause: NodeJS.ErrnoException) => {
       if (!/CERT|SSL/.test(cause.code ?? '')) throw cause;
-      throw new WrongPeer(`${id} can't be asked: it has another certificate than this server`, { cause });
+      throw new WrongPeer(`can't reach ${id}: its certificate differs from this server's`, { cause });
     })) as [IncomingMessage];
     const body = await text(response);
     const name = response.headers[MEMBER_HEADER];
     if (name !== undefined && name !== id)
-      throw new WrongPeer(`${id} can't be asked: another member responds at its address`);
+      throw new WrongPeer(`can't reach ${id}: another member responds at its address`);
     if (response.statusCode === 200) return { body, isLegacy: name === undefined };
-    throw new OperationError(`${id} answers ${path} with ${response.statusCode ?? 0}`);
+    throw new OperationError(`${id} responded to ${path} with ${response.statusCode ?? 0}`);
   }
 
   /**

@@ -37,8 +37,7 @@ export class MemberLogins {
   replica(id: string): Account {
     const user = replicaUser(id);
     const found = this.#parts.accounts().members?.replicas.find((account) => account.user === user);
-    if (found === undefined)
-      throw new OperationError(`the accounts lack one named ${user}: add its password`);
+    if (found === undefined) throw new OperationError(`the account ${user} is missing: add its password`);
     return found;
   }
 

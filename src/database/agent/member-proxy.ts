@@ -5,6 +5,7 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
 import { sleep } from '../../base/sleep.ts';
 import { RuntimeSocket } from '../../routing/router/runtime/runtime-socket.ts';
 import { addressCommands, type ProxySpec } from '../replication/proxy-config.ts';
@@ -24,7 +25,7 @@ export interface MemberProxyParts extends Pick<
   readonly searchPath: string;
   /** Returns a member's current address. */
   readonly addressOf: (id: string) => string | undefined;
-  readonly log: (line: string) => void;
+  readonly log: Log;
 }
 
 /** Runs until the signal is aborted. */
@@ -38,7 +39,7 @@ export async function runMemberProxy(parts: MemberProxyParts, signal: AbortSigna
     const told = tellAddresses(parts, new RuntimeSocket(socket), AbortSignal.any([signal, over.signal]));
     const haproxy = startTool(['haproxy', '-db', '-f', file], { searchPath, scratch: folder }, signal);
     await haproxy.done.catch((error: unknown) => {
-      if (!signal.aborted) log(`the proxy has ended: ${messageOf(error)}`);
+      if (!signal.aborted) log(`the proxy has exited: ${messageOf(error)}`, 'warn');
     });
     over.abort();
     await told;

@@ -6,9 +6,9 @@
 import { randomUUID } from 'node:crypto';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
+import { end, othersThan } from '../replication/connections.ts';
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 import { claimOf } from '../replication/lease.ts';
-import { end, othersThan } from '../replication/member-server.ts';
 import type { MemberServer, MemberState } from '../replication/member-parts.ts';
 
 /** The timeout of each statement, in ms. It includes waiting for writes in progress. */

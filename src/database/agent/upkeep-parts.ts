@@ -1,4 +1,5 @@
 import type { SeveralServers } from '../../app/several-servers.ts';
+import type { Log } from '../../base/log.ts';
 import type { ServerSession } from '../replication/server-session.ts';
 
 /** The dependencies of the background tasks that maintain a member's server. */
@@ -8,5 +9,5 @@ export interface UpkeepParts {
   /** Connects as the administrator. Rejects while no server runs. */
   readonly connect: () => Promise<ServerSession>;
   readonly topology: () => SeveralServers;
-  readonly log: (line: string) => void;
+  readonly log: Log;
 }

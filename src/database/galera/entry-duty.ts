@@ -4,13 +4,13 @@
  */
 import { randomUUID } from 'node:crypto';
 import { restartDelay } from '../../base/backoff.ts';
+import { sleep } from '../../base/sleep.ts';
 import { BlockedNotice } from '../recovery/blocked-notice.ts';
 import type { DataReport, Reported, Undecided } from '../recovery/data-report.ts';
 import { nextEpoch } from '../recovery/first-start.ts';
 import { claimOf, type Lease } from '../replication/lease.ts';
 import type { MemberState, Running } from '../replication/member-parts.ts';
 import type { GroupStatus } from './group-status.ts';
-import { endedInVain } from './joining.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
 import { nextStart, reportsOf, type NextStart, type Standing } from './next-start.ts';
 import { parsePosition, positionText, type Position } from './position.ts';
@@ -146,7 +146,7 @@ export class EntryDuty {
     if (next.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
     // A server whose donor left in the middle of IST ignores the bootstrap, and only a restart helps.
     if (clock() - (this.#bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
-    log('ends its server, to take part in the cluster of the others');
+    log('kills its server to rejoin the other members', 'warn');
     server.process.kill();
   }
 
@@ -154,7 +154,7 @@ export class EntryDuty {
     if (!(await this.#claim(lease, 'begin'))) return;
     await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
     this.#bootstrappedAt = this.#parts.clock();
-    this.#parts.log('goes on without the servers that have ended');
+    this.#parts.log('bootstraps a primary component without the servers that have stopped', 'warn');
   }
 
   async #next(lease: Lease, position: Position | null): Promise<NextStart> {
@@ -200,7 +200,7 @@ export class EntryDuty {
         `it could not join after ${this.#clones} clones, and waits before the next one. Its log says why; under heavy writes, pause them`,
       );
     this.#backOff();
-    log(`copies the data of ${from}`);
+    log(`clones the data of ${from}`);
     this.#isCopying = true;
     await server.copyFrom(member, { isRedundant }).catch((error: unknown) => {
       this.#isCopying = false;
@@ -254,4 +254,36 @@ function standingOf(id: string, state: MemberState | undefined): Standing {
     data,
     position: position === undefined ? undefined : (parsePosition(position) ?? null),
   };
+}
+
+/** All values are in ms. */
+const JOIN_TIMING = {
+  look: 50,
+  /** The cluster counts as gone when no member has been in it for this long. */
+  vanished: 2_000,
+} as const;
+
+/**
+ * Kills a joining server whose cluster is gone. It would wait for long, and no member can bootstrap while it runs.
+ * @param started settles when the server has joined or failed
+ * @returns whether the server was killed
+ */
+async function endedInVain(
+  { others, ask, clock, server, log }: GaleraMemberParts,
+  started: Promise<void>,
+): Promise<boolean> {
+  const over = new AbortController();
+  const ended = started.catch(() => undefined).finally(() => over.abort());
+  let seenAt = clock();
+  while (!over.signal.aborted && clock() - seenAt < JOIN_TIMING.vanished) {
+    await sleep(JOIN_TIMING.look, over.signal);
+    const states = await Promise.all(others.map(ask));
+    // A member that does not respond may still be in the cluster.
+    if (states.some((state) => state?.galera?.isPart !== false)) seenAt = clock();
+  }
+  if (over.signal.aborted) return false;
+  log('kills its server: the cluster that it was joining is gone', 'warn');
+  server.process.kill();
+  await ended;
+  return true;
 }

@@ -82,7 +82,7 @@ test('a writer whose server hangs while another one takes over ends that server'
     lease = { ...lease, primary: 'b', epoch: 2 };
     now += 5_000;
     if ((unanswered += 1) > 5) over.abort();
-    throw Object.assign(new Error('no answer within 5000 ms'), { fatal: true });
+    throw Object.assign(new Error('no response within 5000 ms'), { fatal: true });
   };
   const kill = (): void => {
     isKilled = true;

@@ -128,7 +128,7 @@ export class GaleraMember implements Tending {
       life: started.life,
     };
     this.#entry.arrive();
-    log(started.begins ? 'its server has begun the cluster' : 'its server has joined the cluster');
+    log(started.begins ? 'its server has bootstrapped the cluster' : 'its server has joined the cluster');
   }
 
   async #tend(lease: Lease, running: Running): Promise<void> {
@@ -165,7 +165,7 @@ export class GaleraMember implements Tending {
     const states = await Promise.all(others.map(ask));
     if (!states.some((state) => state?.galera?.isSynced === true && state.data?.damage === undefined))
       return false;
-    log(`ends its server: its data is corrupt (${damage})`);
+    log(`stops its server: its data is corrupt (${damage})`, 'error');
     // It shuts down cleanly, because after a crash the other servers would not have quorum.
     await server.process.shutDown();
     return true;
@@ -198,7 +198,7 @@ export class GaleraMember implements Tending {
   }
 
   async #ended(lease: Lease): Promise<void> {
-    this.#parts.log('its server has ended');
+    this.#parts.log('its server has exited', 'warn');
     this.#running?.session.close();
     this.#running = undefined;
     this.#trouble.forget();
@@ -207,7 +207,7 @@ export class GaleraMember implements Tending {
   }
 
   #tell(problem: string): void {
-    if (problem !== this.#problem) this.#parts.log(problem);
+    if (problem !== this.#problem) this.#parts.log(problem, 'warn');
     this.#problem = problem;
   }
 
@@ -227,7 +227,7 @@ export class GaleraMember implements Tending {
       .connect(admin, this.#parts.keeper.stretch(TIMING.answer))
       .catch((error: unknown) => {
         if (errorCode(error) !== 'ETIMEDOUT') return undefined;
-        log('ends its server: it does not answer any more');
+        log('ends its server: it does not answer any more', 'error');
         server.process.kill();
       });
     this.#isConnecting = false;

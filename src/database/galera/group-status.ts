@@ -61,14 +61,14 @@ const MUCH = 0.1;
  */
 export function trouble(before: GroupStatus, now: GroupStatus, during: number): string | undefined {
   if (!now.isConnected)
-    return 'it has lost the majority of the servers, and answers nothing until it has found it again';
+    return 'it has lost quorum, and rejects all queries until it reconnects to a majority of the servers';
   if (now.conflicts > before.conflicts)
     return (
-      'transactions were undone because another server had changed the same rows (error 1213): ' +
-      'write at DATABASE_URL only, and repeat them'
+      'transactions were rolled back because another server had changed the same rows (error 1213): ' +
+      'write only through DATABASE_URL, and retry them'
     );
   const hasPaused = before.isPausing || now.pauses > before.pauses;
   if (hasPaused && now.pausedFor - before.pausedFor > MUCH * during)
-    return 'it applies writes slower than they come, and all writes wait for it (flow control)';
+    return 'it applies writes more slowly than they arrive, and all writes wait for it (flow control)';
   return undefined;
 }

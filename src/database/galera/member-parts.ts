@@ -1,4 +1,5 @@
 /** The dependencies of a Galera member, shared by its roles. */
+import type { Log } from '../../base/log.ts';
 import type { Account } from '../accounts.ts';
 import type { LeaseKeeper } from '../replication/lease-keeper.ts';
 import type { MemberAddress, MemberState } from '../replication/member-parts.ts';
@@ -20,5 +21,5 @@ export interface GaleraMemberParts {
   readonly withdrawn: () => Promise<void>;
   /** A monotonic clock, in ms. */
   readonly clock: () => number;
-  readonly log: (line: string) => void;
+  readonly log: Log;
 }

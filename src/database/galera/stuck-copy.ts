@@ -4,7 +4,8 @@
  * acknowledged write.
  */
 import { sleep } from '../../base/sleep.ts';
-import type { MemberParts, MemberServer } from '../replication/member-parts.ts';
+import type { MemberServer } from '../replication/member-parts.ts';
+import type { GaleraMemberParts } from './member-parts.ts';
 
 /** Both values are in ms. */
 const LOOK_INTERVAL = 1_000;
@@ -18,7 +19,7 @@ const STUCK = `SELECT ID FROM information_schema.PROCESSLIST
 /** Kills the server if a clone hangs it. Runs until the signal is aborted. */
 export async function endStuck(
   server: MemberServer,
-  { admin, log }: Pick<MemberParts, 'admin' | 'log'>,
+  { admin, log }: Pick<GaleraMemberParts, 'admin' | 'log'>,
   signal: AbortSignal,
 ): Promise<void> {
   const session = await server.connect(admin, ANSWER_TIMEOUT).catch(() => undefined);
@@ -27,7 +28,7 @@ export async function endStuck(
     await sleep(LOOK_INTERVAL, signal);
     const rows = await session.rows(STUCK).catch(() => []);
     if (rows.length === 0) continue;
-    log('ends its server: a copy of its data has stopped all writes');
+    log('kills its server: a clone of its data has blocked all writes', 'error');
     server.kill();
     break;
   }

@@ -6,11 +6,12 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/errors.ts';
+import { end, othersThan } from '../replication/connections.ts';
+import { timeoutsChange } from '../replication/lease-keeper.ts';
 import { claimOf, type Lease } from '../replication/lease.ts';
-import { end, othersThan } from '../replication/member-server.ts';
 import type { MemberState, Running } from '../replication/member-parts.ts';
-import { timeoutsChange } from '../replication/primary-report.ts';
 import { SwitchoverGate } from '../replication/refuse-writes.ts';
+import { isFatal } from '../server-error.ts';
 import type { GroupStatus } from './group-status.ts';
 import type { GaleraMemberParts } from './member-parts.ts';
 import { positionText } from './position.ts';
@@ -114,8 +115,8 @@ export class WriterDuty {
     // It catches up even if it was replaced, because making it read-only while it is still joining could block all
     // writes.
     await session.run(CATCH_UP).catch((error: unknown) => {
-      if (lease.primary !== self.id && (error as { fatal?: unknown }).fatal === true) {
-        log(`ends its server: it was replaced, and does not catch up (${messageOf(error)})`);
+      if (lease.primary !== self.id && isFatal(error)) {
+        log(`kills its server: it was replaced and does not catch up (${messageOf(error)})`, 'error');
         server.process.kill();
       }
       throw error;
@@ -142,7 +143,7 @@ export class WriterDuty {
       // clients connect, and disconnect them.
       await look();
       await this.#open(lease, running, status);
-      log('takes writes');
+      log('is the primary and accepts writes');
     }
   }
 
@@ -176,7 +177,8 @@ export class WriterDuty {
     const backoff = this.#hasTimedOut ? keeper.backoff() : {};
     // A lease that was lost needs a new history.
     const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
-    if (await keeper.change(next, { epoch })) log(`takes over from ${primary ?? 'nobody'}`);
+    if (await keeper.change(next, { epoch }))
+      log(`takes over as the primary from ${primary ?? 'no other member'}`);
     this.#missingSince = undefined;
     this.#behindSince = undefined;
   }
@@ -229,7 +231,7 @@ export class WriterDuty {
   async #giveWay(running: Running): Promise<void> {
     const { server, log } = this.#parts;
     await this.#close(running).catch((error: unknown) => {
-      log(`ends its server: it does not become read-only (${messageOf(error)})`);
+      log(`kills its server: it does not become read-only (${messageOf(error)})`, 'error');
       server.process.kill();
     });
   }
@@ -244,11 +246,11 @@ export class WriterDuty {
     const states = await Promise.all(others.filter(({ id }) => id === wanted).map(ask));
     if (!states.some((state) => state?.galera?.isSynced)) {
       if (await keeper.change({ wanted: null }, { epoch }))
-        log(`can't hand over to ${wanted}: it is not in step`);
+        log(`can't switch over to ${wanted}: it is not synced`, 'warn');
       return false;
     }
     if (!(await this.#closeForSwitchover(lease, running))) return false;
-    if (await keeper.insist(claimOf(wanted, epoch + 1), { epoch })) log(`hands over to ${wanted}`);
+    if (await keeper.insist(claimOf(wanted, epoch + 1), { epoch })) log(`switches over to ${wanted}`);
     return true;
   }
 

@@ -5,7 +5,8 @@ import { NOT_SHARED } from '../server/prepare-server.ts';
 import { errorNumber } from '../server-error.ts';
 
 /** These phrases from `diagnose` blame the environment and not the data. */
-const ENVIRONMENT = /is full|is at work on|not enough memory|may not read|port is taken|SIGKILL|SIGTERM/;
+const ENVIRONMENT =
+  /is full|is using the same data|not enough memory|may not read|port is taken|SIGKILL|SIGTERM/;
 
 /** Returns whether this exit during startup may be caused by corrupt data. Pure. */
 export function blamesData(exit: string): boolean {

@@ -200,7 +200,7 @@ export class AgentServer implements MemberServer {
     const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
     for (;;) {
       if (!this.isRunning) {
-        const exit = child.life?.exit ?? 'MariaDB has ended';
+        const exit = child.life?.exit ?? 'MariaDB has exited';
         // A Galera server also stops when it cannot join, which says nothing about its data.
         if (!isGalera || exit.includes('is damaged')) this.noteFailure(exit);
         throw new OperationError(exit);
@@ -268,7 +268,7 @@ export class AgentServer implements MemberServer {
     const before = await readIfThere(this.#boot);
     // MariaDB acknowledges a write before it syncs the relay log, so the tail of that log is lost if the host crashes.
     if (before !== undefined && before !== bootId())
-      throw new OperationError('its host has gone down since, so the end of its relay log may be missing');
+      throw new OperationError('its host has crashed since, so the end of its relay log may be missing');
     await this.#noteBoot();
   }
 

@@ -3,9 +3,10 @@
  * that the primary lacks.
  */
 import { FORKED } from './branches.ts';
+import type { MemberParts } from './dependencies.ts';
 import { sequenceOf, writerOf } from './gtid.ts';
 import type { Lease } from './lease.ts';
-import type { MemberAddress, MemberParts, MemberState, Running } from './member-parts.ts';
+import type { MemberAddress, MemberState, Running } from './member-parts.ts';
 import { appliedPosition } from './member-server.ts';
 import { isUnshared } from './unshared.ts';
 
@@ -75,7 +76,7 @@ export class CloneDuty {
     // Errant transactions are different each time, so they never count as a repeated failure.
     const failure = standing === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
     if (this.#isInVain(failure, lease)) return this.#refuse(cause, lease);
-    this.#parts.log(`its data is not that of the others any more (${cause}): it is copied anew`);
+    this.#parts.log(`its data needs a re-clone (${cause}): it is copied anew`, 'warn');
     this.#due = { failure, isRedundant: standing === 'behind' && cause.startsWith(PURGED) };
     return true;
   }
@@ -104,7 +105,7 @@ export class CloneDuty {
     const { keeper, log } = this.#parts;
     const stop = { primary: null, state: 'released', standby: null, wanted: null, disputed: true } as const;
     if (await keeper.change(stop, lease))
-      log(`has acknowledged writes that ${lease.primary ?? ''} lacks, and stops it`);
+      log(`has acknowledged writes that ${lease.primary ?? ''} lacks, and revokes its lease`, 'error');
     return false;
   }
 
@@ -124,7 +125,7 @@ export class CloneDuty {
       `a fresh clone has failed in the same way, so it is not cloned again: ${cause}. ` +
       'Fix the cause at the primary and restart this member, or it tries again in an hour';
     this.#refusal = { text, at: clock(), epoch };
-    log(text);
+    log(text, 'error');
     return false;
   }
 

@@ -119,5 +119,5 @@ export async function copiedPosition(folder: string): Promise<string> {
     const text = await readFile(join(folder, name), 'utf8').catch(() => undefined);
     if (text !== undefined) return text.trim().split('\t')[2] ?? '';
   }
-  throw new OperationError('the copy does not say up to where it goes');
+  throw new OperationError('the clone does not record its binary log position');
 }

@@ -7,8 +7,9 @@ import { BlockedNotice } from '../recovery/blocked-notice.ts';
 import type { Reported } from '../recovery/data-report.ts';
 import { elect, type Verdict } from '../recovery/election.ts';
 import { nextEpoch } from '../recovery/first-start.ts';
+import type { MemberParts } from './dependencies.ts';
 import { claimOf, type Lease, type LeaseChange } from './lease.ts';
-import type { MemberParts, MemberState } from './member-parts.ts';
+import type { MemberState } from './member-parts.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -99,7 +100,8 @@ export class ElectionDuty {
   async #raise(...notice: Parameters<BlockedNotice['raise']>): Promise<undefined> {
     const before = this.#notice.text;
     await this.#notice.raise(...notice);
-    if (this.#notice.text !== undefined && this.#notice.text !== before) this.#parts.log(this.#notice.text);
+    if (this.#notice.text !== undefined && this.#notice.text !== before)
+      this.#parts.log(this.#notice.text, 'error');
   }
 
   /**

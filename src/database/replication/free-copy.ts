@@ -6,7 +6,7 @@
  * that they committed although no replica has their writes. So the followers are killed before the leader.
  */
 import { sleep } from '../../base/sleep.ts';
-import { end } from './member-server.ts';
+import { end } from './connections.ts';
 import type { Row, ServerSession } from './server-session.ts';
 
 const LOOK_INTERVAL = 100;

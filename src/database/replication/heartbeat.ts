@@ -4,7 +4,7 @@
  */
 import { sleep } from '../../base/sleep.ts';
 import { HEARTBEAT_TABLE } from '../accounts.ts';
-import type { MemberParts } from './member-parts.ts';
+import type { MemberParts } from './dependencies.ts';
 import type { ServerSession } from './server-session.ts';
 
 const INTERVAL = 200;

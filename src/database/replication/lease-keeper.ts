@@ -6,9 +6,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { SeveralServers } from '../../app/several-servers.ts';
 import { sleep } from '../../base/sleep.ts';
-import { showsLife, topologyOf, type Lease, type LeaseChange } from './lease.ts';
 import type { LeaseStore } from './lease-store.ts';
-import { DEFAULT_TIMEOUT, factorFor, SchedulingDelay, timeoutsFor, type Timeouts } from './timeouts.ts';
+import { showsLife, topologyOf, type Lease, type LeaseChange } from './lease.ts';
+import {
+  DEFAULT_TIMEOUT,
+  factorFor,
+  SchedulingDelay,
+  timeoutsFor,
+  STABLE_PRIMARY,
+  type Timeouts,
+} from './timeouts.ts';
 
 /**
  * A primary fences itself after this fraction of the timeout without a renewal. The standby waits for the full timeout.
@@ -273,4 +280,17 @@ export class LeaseKeeper {
 
 function isOlder(lease: Lease, known: Lease): boolean {
   return lease.version < known.version || lease.epoch < known.epoch;
+}
+
+/**
+ * Returns the timeouts that the primary must publish, if they have changed.
+ * @param servedFor how long it has been the primary, in ms
+ */
+export function timeoutsChange(
+  keeper: LeaseKeeper,
+  { timeouts: before }: Lease,
+  servedFor: number,
+): LeaseChange {
+  const timeouts = keeper.timeoutsAfter(servedFor > STABLE_PRIMARY ? 0 : (before?.failovers ?? 0));
+  return isDeepStrictEqual(timeouts, before) ? {} : { timeouts };
 }

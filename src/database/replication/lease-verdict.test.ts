@@ -35,7 +35,7 @@ test('a server that is to go hands over first, and is asked once', () => {
   for (const count of [1, 2]) {
     const { successor, problem = '', isOutdated } = verdict(count, { lease: by('db-2') });
     assert.deepEqual([successor, isOutdated], ['db-0', false]);
-    assert.match(problem, /db-0 takes over the writes of db-2/);
+    assert.match(problem, /switching over to db-0 from db-2/);
     const asked = verdict(count, { lease: { ...by('db-2'), wanted: 'db-0' } });
     assert.deepEqual([asked.successor, asked.problem], [undefined, problem]);
   }
@@ -43,9 +43,12 @@ test('a server that is to go hands over first, and is asked once', () => {
 
 test('one of several goes on alone once all others have ended, so that nobody takes over from it', () => {
   const lease = by('db-0');
-  assert.match(verdict(1, { lease: { ...lease, state: 'promoting' } }).problem ?? '', /does not take writes/);
+  assert.match(
+    verdict(1, { lease: { ...lease, state: 'promoting' } }).problem ?? '',
+    /does not accept writes/,
+  );
   assert.deepEqual(verdict(1, { lease }), FINE, 'the others are ended');
-  assert.match(verdict(1, { lease, replicas: 1 }).problem ?? '', /db-1, db-2 ends first/);
+  assert.match(verdict(1, { lease, replicas: 1 }).problem ?? '', /waiting for db-1, db-2 to stop/);
   assert.deepEqual(verdict(1, { lease, replicas: 1, present: pods(1) }), OUTDATED);
 });
 

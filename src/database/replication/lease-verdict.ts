@@ -34,7 +34,7 @@ export function leaseVerdict(facts: LeaseFacts): LeaseVerdict {
   if (wanted.length > 1 && (primary === null || wanted.includes(primary))) return FINE;
   if (primary === null)
     return held(
-      'it is not known which server has the latest data. Name it: holdfast database switchover --to ID',
+      'it is not known which server has the latest data. Choose one: holdfast database switchover --to ID',
     );
   return fewerServers(wanted[0] ?? '', primary, facts, lease);
 }
@@ -57,10 +57,10 @@ function followed(
 ): LeaseVerdict {
   if (running === 'none')
     return held(
-      `${primary} has the latest data of the servers that were here. ` +
-        `Write topology: ${topology ?? 'replication'}, and as many instances as there were`,
+      `${primary} has the latest data of the previous servers. ` +
+        `Set topology: ${topology ?? 'replication'}, with as many instances as before`,
     );
-  const verdict = held(`${first} takes over the writes of ${primary}, which is to go`);
+  const verdict = held(`switching over to ${first} from ${primary}, which is being removed`);
   return wanted === null ? { ...verdict, successor: first } : verdict;
 }
 
@@ -73,10 +73,10 @@ function goesAlone(
   { state }: Lease,
 ): LeaseVerdict {
   if (running === 'none') return { isOutdated: true };
-  if (state !== 'active') return held(`${first} does not take writes yet`);
+  if (state !== 'active') return held(`${first} does not accept writes yet`);
   if (replicas > 1) return FINE;
   const others = present.filter((id) => id !== first);
-  return others.length === 0 ? { isOutdated: true } : held(`${others.join(', ')} ends first`);
+  return others.length === 0 ? { isOutdated: true } : held(`waiting for ${others.join(', ')} to stop`);
 }
 
 function held(problem: string): LeaseVerdict {

@@ -5,7 +5,6 @@
 import type { SeveralServers } from '../../app/several-servers.ts';
 import type { Account } from '../accounts.ts';
 import type { DataReport } from '../recovery/data-report.ts';
-import type { LeaseKeeper } from './lease-keeper.ts';
 import type { ServerSession } from './server-session.ts';
 
 export interface MemberAddress {
@@ -129,41 +128,6 @@ export interface MemberServer {
    * of it.
    */
   copyFrom(member: MemberAddress, former: { readonly isRedundant: boolean }): Promise<void>;
-}
-
-export interface MemberParts {
-  readonly self: MemberAddress;
-  readonly node?: string | undefined;
-  /** Whether the primary keeps accepting writes when no replica can acknowledge them. */
-  readonly writesAlone: boolean;
-  /** The ids of all members, in `server_id` order. */
-  readonly order: readonly string[];
-  readonly others: readonly MemberAddress[];
-  readonly admin: Account;
-  /** The account that writes heartbeat rows. */
-  readonly heartbeat: Account;
-  /** Returns the replication account of a member. */
-  readonly replica: (id: string) => Account;
-  /** Returns the current connection settings for replicating from a member. */
-  readonly upstream: (member: MemberAddress) => Promise<Upstream>;
-  readonly server: MemberServer;
-  readonly keeper: LeaseKeeper;
-  /** Returns a member's state, or undefined if its agent does not respond in time. */
-  readonly inspect: (member: MemberAddress) => Promise<MemberState | undefined>;
-  /** Like `inspect`, but also returns undefined if the member has no running server. */
-  readonly ask: (member: MemberAddress) => Promise<MemberState | undefined>;
-  /**
-   * Returns the last GTID of each writer that a member's server has.
-   * @throws if the member does not respond
-   */
-  readonly logged: (member: MemberAddress) => Promise<string>;
-  /** Returns whether a member's server has certainly exited, where that can be detected. */
-  readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
-  /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */
-  readonly withdrawn: () => Promise<void>;
-  /** A monotonic clock, in ms. */
-  readonly clock: () => number;
-  readonly log: (line: string) => void;
 }
 
 /** A running server: its admin session and its run id. */

@@ -1,9 +1,11 @@
 /** The SQL that a replication member runs on its own server, as a primary and as a replica. */
 import { keepingStatements } from '../erasure.ts';
 import { GROUP_CERTIFICATE } from '../galera/group-certificate.ts';
-import { placeOf, type MemberParts, type Upstream } from './member-parts.ts';
-import type { ServerSession, Row } from './server-session.ts';
+import { processes } from './connections.ts';
+import type { MemberParts } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
+import { placeOf, type Upstream } from './member-parts.ts';
+import type { ServerSession } from './server-session.ts';
 
 export interface ReplicaStatus {
   /** Its upstream, in the format of `placeOf`. */
@@ -162,29 +164,6 @@ export async function connectedLives(server: ServerSession): Promise<ReadonlySet
 export async function readers(server: ServerSession): Promise<ReadonlyMap<string, number>> {
   const rows = await processes(server, "COMMAND LIKE 'Binlog Dump%'");
   return new Map(rows.map((row) => [String(row['user']), Number(row['id'])]));
-}
-
-/**
- * Returns all connections of these accounts, because one that has just logged in may start replicating at any moment.
- */
-export async function connectionsOf(server: ServerSession, accounts: readonly string[]): Promise<number[]> {
-  const rows = await processes(server, "USER <> 'system user'");
-  return rows.filter((row) => accounts.includes(String(row['user']))).map((row) => Number(row['id']));
-}
-
-/** Kills connections, and ignores those that are already closed. */
-export async function end(server: ServerSession, connections: readonly number[]): Promise<void> {
-  for (const id of connections) await server.rows(`KILL ${id}`).catch(() => undefined);
-}
-
-/** Returns all connections except those of these accounts and of the server itself. */
-export async function othersThan(server: ServerSession, accounts: readonly string[]): Promise<number[]> {
-  const rows = await processes(server, "USER NOT IN ('system user', 'event_scheduler')");
-  return rows.filter((row) => !accounts.includes(String(row['user']))).map((row) => Number(row['id']));
-}
-
-async function processes(server: ServerSession, condition: string): Promise<readonly Row[]> {
-  return server.rows(`SELECT ID AS id, USER AS user FROM information_schema.PROCESSLIST WHERE ${condition}`);
 }
 
 /** Returns the sequence number of the last transaction in the binary log. */

@@ -6,16 +6,17 @@
  *   with the other members' data.
  */
 import { randomUUID } from 'node:crypto';
-import { messageOf } from '../../base/errors.ts';
 import { restartDelay } from '../../base/backoff.ts';
+import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { GALERA, type DataReport } from '../recovery/data-report.ts';
 import { beginBranch, withBranch } from './branches.ts';
 import { CloneDuty } from './clone-duty.ts';
+import type { MemberParts } from './dependencies.ts';
 import { ElectionDuty } from './election-duty.ts';
 import { beat } from './heartbeat.ts';
 import { isOpening, isStandby, type Lease } from './lease.ts';
-import type { MemberParts, MemberState, Running, Tending } from './member-parts.ts';
+import type { MemberState, Running, Tending } from './member-parts.ts';
 import { allowOnly, appliedPosition, open, replicaAccounts } from './member-server.ts';
 import { PrimaryDuty } from './primary-duty.ts';
 import { PrimaryReport } from './primary-report.ts';
@@ -156,10 +157,10 @@ export class Member implements Tending {
 
   async #asPrimary(lease: Lease, running: Running): Promise<void> {
     const { keeper, self, server } = this.#parts;
-    if (!this.#isPrimary) return this.#kill('it does not hold the lease any more');
+    if (!this.#isPrimary) return this.#kill('kills its server: it no longer holds the lease');
     const { damage } = await server.describe();
     if (damage !== undefined && (await this.#hasSuccessor(lease)))
-      return this.#kill(`its data is corrupt (${damage})`);
+      return this.#kill(`kills its server: its data is corrupt (${damage})`);
     // The request is fulfilled. If it stayed, it would move the primary back here after the next failover.
     if (lease.wanted === self.id) await keeper.change({ wanted: null }, lease);
     const isAsked = lease.wanted !== null && lease.wanted !== self.id && lease.blocked === null;
@@ -310,7 +311,7 @@ export class Member implements Tending {
     this.#election.rest();
     this.#stuckFor = 0;
     this.#isOpen = true;
-    if (await keeper.insist({ state: 'active' }, { epoch })) log('takes writes');
+    if (await keeper.insist({ state: 'active' }, { epoch })) log('is the primary and accepts writes');
   }
 
   #ended(): void {
@@ -338,10 +339,11 @@ export class Member implements Tending {
 
   async #keepLease(held: number, lease: Lease): Promise<void> {
     const { keeper, self } = this.#parts;
-    if (lease.epoch !== held || lease.primary !== self.id) this.#kill('another member is the primary');
+    if (lease.epoch !== held || lease.primary !== self.id)
+      this.#kill('kills its server: another member is the primary');
     else if (await this.#isToBeReplaced(lease)) {
       this.#hasHung = true;
-      this.#kill('it does not answer any more');
+      this.#kill('ends its server: it does not answer any more');
     } else if (!this.#isOpen || keeper.validFor < keeper.term / 2)
       await keeper.change({ renewals: lease.renewals + 1 }, lease);
   }
@@ -359,7 +361,7 @@ export class Member implements Tending {
     return state !== undefined && state.life === standby?.life && state.data?.damage === undefined;
   }
 
-  #kill(why: string): void {
+  #kill(message: string): void {
     const { keeper, server, log } = this.#parts;
     keeper.letGo();
     this.#claimed = undefined;
@@ -367,12 +369,12 @@ export class Member implements Tending {
     if (this.#running !== undefined && this.#killed === this.#running) return;
     this.#killed = this.#running;
     server.kill();
-    log(`ends its server: ${why}`);
+    log(message, 'error');
   }
 
   #failed(error: unknown): void {
     const problem = messageOf(error);
-    if (problem !== this.#problem) this.#parts.log(problem);
+    if (problem !== this.#problem) this.#parts.log(problem, 'warn');
     this.#problem = problem;
     if (this.#running !== undefined) return void this.#reconnect(this.#running);
     // A start has failed, so whatever was claimed for it has to be decided again.

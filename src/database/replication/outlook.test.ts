@@ -18,7 +18,7 @@ test('only with a standby is somebody there to take over', () => {
 
 test('without a standby it is said whether writes wait or are made alone', () => {
   assert.match(outlook('replication', lease).sentence, /each write waits until a replica has it/);
-  assert.match(outlook('replication', { ...lease, alone: true }).sentence, /made at a alone/);
+  assert.match(outlook('replication', { ...lease, alone: true }).sentence, /stored only on a\b/);
   assert.doesNotMatch(outlook('galera', lease).sentence, /each write waits/);
 });
 

@@ -16,10 +16,10 @@ const MOST_EXTRA = 10;
 /** @param lag the standby's lag in seconds, if the caller has a more recent value than the lease */
 export function outlook(topology: string, lease: Lease | undefined, lag?: number): Outlook {
   if (topology === 'external')
-    return { sentence: 'The server is your own: what happens when it fails is up to it.', isSafe: true };
+    return { sentence: 'The database is external: Holdfast does not manage its failover.', isSafe: true };
   if (lease === undefined)
     return {
-      sentence: 'There is one server: if it fails, everybody waits until it has been started again.',
+      sentence: 'There is one server: if it fails, the database is unavailable until it has restarted.',
       isSafe: false,
     };
   return ofMembers(topology, lease, lag ?? lease.lag);
@@ -27,17 +27,20 @@ export function outlook(topology: string, lease: Lease | undefined, lag?: number
 
 function ofMembers(topology: string, lease: Lease, lag: number): Outlook {
   const { primary, standby, state, alone, blocked } = lease;
-  if (blocked !== null) return { sentence: `Nobody takes writes. ${blocked}`, isSafe: false };
+  if (blocked !== null) return { sentence: `No server accepts writes. ${blocked}`, isSafe: false };
   if (primary === null)
     return {
-      sentence: 'Nobody takes writes: it is not known yet which server has all that were acknowledged.',
+      sentence: 'No server accepts writes: it is not known yet which one has every acknowledged write.',
       isSafe: false,
     };
   if (state !== 'active')
-    return { sentence: 'Nobody takes writes just now: another server is about to take over.', isSafe: false };
+    return {
+      sentence: 'No server accepts writes right now: a failover or switchover is in progress.',
+      isSafe: false,
+    };
   if (alone)
     return {
-      sentence: `No replica acknowledges writes: they are made at ${primary} alone. If it failed now, writes would wait until it is back.`,
+      sentence: `No replica acknowledges writes: they are stored only on ${primary}. If it failed now, writes would wait until it is back.`,
       isSafe: false,
     };
   if (standby === null) {
@@ -61,7 +64,7 @@ function withFailoverTime(takesOver: string, { timeouts }: Lease, lag: number): 
     isSafe
       ? `A failover would take about ${failoverSeconds} s.`
       : `A failover would be slow, and take at least ${failoverSeconds} s.`,
-    lag > MOST_EXTRA / 2 && `The standby is ${lag} s behind with applying them.`,
+    lag > MOST_EXTRA / 2 && `The standby is ${lag} s behind in applying them.`,
     backoffNote(timeouts),
   ];
   return { sentence: sentences.filter((one) => typeof one === 'string').join(' '), isSafe, failoverSeconds };

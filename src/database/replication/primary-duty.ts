@@ -3,23 +3,16 @@
  * switchovers.
  */
 import { sleep } from '../../base/sleep.ts';
+import { connectionsOf, end, othersThan } from './connections.ts';
+import type { MemberParts } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { nudge } from './heartbeat.ts';
 import type { Lease } from './lease.ts';
-import {
-  placeOf,
-  type MemberAddress,
-  type MemberParts,
-  type MemberState,
-  type Running,
-} from './member-parts.ts';
+import { placeOf, type MemberAddress, type MemberState, type Running } from './member-parts.ts';
 import {
   acknowledgements,
   allowOnly,
   connectedLives,
-  connectionsOf,
-  end,
-  othersThan,
   readers,
   replicaAccounts,
   written,
@@ -116,7 +109,7 @@ export class PrimaryDuty {
   async #endWhenFull(): Promise<boolean> {
     const { server, log } = this.#parts;
     if (await server.hasRoom()) return false;
-    log('ends its server: its disk is full');
+    log('kills its server: its disk is full', 'error');
     server.kill();
     return true;
   }
@@ -134,7 +127,7 @@ export class PrimaryDuty {
     if (member === undefined || !(await this.#gate.isClear(session, lease))) return false;
     if (!(await this.#canFollow(member, lease, running))) return false;
     if (standby !== null && standby.id !== wanted) {
-      await this.#dismiss(lease, running, `${member.id} is to follow`);
+      await this.#dismiss(lease, running, `${member.id} is the switchover target`);
       this.#expectedSince = this.#parts.clock();
     }
     if (standby?.id !== wanted || !(await this.#gate.close(session, lease))) return false;
@@ -145,7 +138,7 @@ export class PrimaryDuty {
     await end(session, await othersThan(session, this.#ownAccounts()));
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
     await allowOnly(session, this.#accounts(), this.#accounts());
-    log(`hands over to ${member.id}`);
+    log(`switches over to ${member.id}`);
     return true;
   }
 
@@ -164,7 +157,7 @@ export class PrimaryDuty {
       return lacks <= FEW || waitedFor > catchUpFirst;
     }
     if (waitedFor > patience && (await keeper.change({ wanted: null }, lease)))
-      log(`can't hand over to ${member.id}: it does not answer`);
+      log(`can't switch over to ${member.id}: it does not respond`, 'warn');
     return false;
   }
 
@@ -215,7 +208,7 @@ export class PrimaryDuty {
     if (!(await keeper.change({ standby: null }, lease))) return;
     await allowOnly(session, this.#accounts(), this.#accounts());
     this.#movedAt = clock();
-    log(`${id} is not the standby any more: ${why}`);
+    log(`${id} is no longer the standby: ${why}`);
   }
 
   async #name(lease: Lease, running: Running): Promise<void> {
@@ -243,7 +236,7 @@ export class PrimaryDuty {
     if (!writesAlone || !isStuck || keeper.hasStandby || lease.alone) return;
     if (!(await keeper.change({ alone: true }, lease))) return;
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
-    log('no replica acknowledges: writes are made here alone');
+    log('no replica acknowledges writes: continuing without semi-synchronous replication', 'warn');
   }
 
   /** Disconnects and locks out all other replicas, so that only this one acknowledges writes. */
@@ -313,7 +306,8 @@ export class PrimaryDuty {
     const { wanted = null } = lease ?? {};
     if (this.#expectedSince === undefined || lease === undefined || wanted === null) return false;
     if (clock() - this.#expectedSince < this.#limit('patience')) return true;
-    if (await keeper.change({ wanted: null }, lease)) log(`can't hand over to ${wanted}: it does not follow`);
+    if (await keeper.change({ wanted: null }, lease))
+      log(`can't switch over to ${wanted}: it is not replicating`, 'warn');
     return false;
   }
 

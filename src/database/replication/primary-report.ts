@@ -1,12 +1,11 @@
 /** Keeps the primary's position, the standby's lag and the timeouts up to date in the lease. */
-import { isDeepStrictEqual } from 'node:util';
 import { sleep } from '../../base/sleep.ts';
+import type { MemberParts } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
+import { timeoutsChange } from './lease-keeper.ts';
 import { isStandby, type Lease, type LeaseChange } from './lease.ts';
-import type { LeaseKeeper } from './lease-keeper.ts';
-import type { MemberParts, Running } from './member-parts.ts';
+import type { Running } from './member-parts.ts';
 import { appliedPosition } from './member-server.ts';
-import { STABLE_PRIMARY } from './timeouts.ts';
 
 /** All values are in ms. */
 const TIMING = {
@@ -22,19 +21,6 @@ const TIMING = {
 
 /** A lag below this many seconds is normal and not worth a write to the store. */
 const LEAST_LAG = 3;
-
-/**
- * Returns the timeouts that the primary must publish, if they have changed.
- * @param servedFor how long it has been the primary, in ms
- */
-export function timeoutsChange(
-  keeper: LeaseKeeper,
-  { timeouts: before }: Lease,
-  servedFor: number,
-): LeaseChange {
-  const timeouts = keeper.timeoutsAfter(servedFor > STABLE_PRIMARY ? 0 : (before?.failovers ?? 0));
-  return isDeepStrictEqual(timeouts, before) ? {} : { timeouts };
-}
 
 export class PrimaryReport {
   readonly #parts: MemberParts;

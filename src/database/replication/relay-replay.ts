@@ -87,7 +87,8 @@ export async function replayRelayLog(server: ServerSession, place: ReplayPlace):
       );
       const { stdout } = reader.child;
       const { stdin } = client.child;
-      if (stdout === null || stdin === null) throw new OperationError('no way to the server');
+      if (stdout === null || stdin === null)
+        throw new OperationError('the relay log could not be piped to the server');
       const [, said, answered] = await Promise.all([
         pipeline(stdout, stdin),
         reader.done.catch(unlessApplied),

@@ -1,16 +1,16 @@
 /** The replica's role: it replicates from the upstream that the lease assigns, and detects when it cannot. */
 import { isDeepStrictEqual } from 'node:util';
-import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { DataReport } from '../recovery/data-report.ts';
+import { tolerateMemoryTable } from '../tables/memory-tables.ts';
 import { ApplyLag } from './apply-lag.ts';
 import { FORKED, hasForked } from './branches.ts';
+import type { MemberParts } from './dependencies.ts';
 import { sequenceOf } from './gtid.ts';
 import { isStandby, upstreamOf, type Lease } from './lease.ts';
 import {
   placeOf,
   type MemberAddress,
-  type MemberParts,
   type MemberState,
   type Running,
   type Upstream,
@@ -25,9 +25,9 @@ import {
   replicaStatus,
   turnTo,
   written,
+  startApplying,
   type Asking,
   type ReplicaStatus,
-  startApplying,
 } from './member-server.ts';
 
 /** The TLS error for an upstream with a missing or different certificate. */
@@ -113,7 +113,7 @@ export class ReplicaDuty {
     this.begin();
     await server.replay(session).catch((error: unknown) => {
       this.#lacksRelayLog = true;
-      log(`may lack transactions that it had received: ${messageOf(error)}`);
+      log(`may lack transactions that it had received: ${messageOf(error)}`, 'warn');
     });
   }
 
@@ -179,7 +179,7 @@ export class ReplicaDuty {
     for (;;) {
       if (await hasApplied(received, session)) return true;
       if ((await replicaStatus(session))?.applies !== true) return false;
-      this.#parts.log(`applies what it has received, to ${received}`);
+      this.#parts.log(`applies its relay log up to ${received}`);
     }
   }
 
@@ -194,7 +194,7 @@ export class ReplicaDuty {
       this.#connectedAt = clock();
       this.#refusal = undefined;
       this.divergence = undefined;
-      log(`follows ${upstream.id}`);
+      log(`replicates from ${upstream.id}`);
     }
     if (this.#asking !== undefined && (await hasAnswered(session, this.#asking))) {
       // Its upstream has its last transaction, so other members may read from it from now on.
@@ -275,7 +275,7 @@ export class ReplicaDuty {
   async resign(why: string, lease: Lease, running: Running): Promise<boolean> {
     if (!isStandby(lease, running.life)) return true;
     if (!(await this.#parts.keeper.change({ standby: null }, lease))) return false;
-    this.#parts.log(`can't be the standby: ${why}`);
+    this.#parts.log(`can't be the standby: ${why}`, 'warn');
     return true;
   }
 
@@ -335,5 +335,5 @@ function errorText({ code, text }: ReplicaStatus['applyError']): string {
 function problemOf({ applyError, receives, receiveError }: ReplicaStatus): string | undefined {
   if (applyError.code !== 0) return errorText(applyError);
   if (receives || receiveError.code !== NOT_TRUSTED) return undefined;
-  return 'it reads no writes: the server that has them has another certificate. Give all servers the same one, and start them anew';
+  return 'it cannot replicate: its upstream has a different certificate. Give all servers the same one, and restart them';
 }

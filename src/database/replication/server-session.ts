@@ -1,6 +1,7 @@
 /** A connection to a member's own server over its Unix socket. A query that times out closes it. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import type { Account } from '../accounts.ts';
+import { isFatal } from '../server-error.ts';
 import { timedQuery } from '../timed-query.ts';
 
 export type Row = Readonly<Record<string, string | number | null>>;
@@ -29,7 +30,7 @@ export class ServerSession {
       return await timedQuery(this.#connection, { sql, values, timeout: this.#timeout, closed });
     } catch (error) {
       // The query may still be running, so the connection cannot be reused.
-      if ((error as { fatal?: unknown }).fatal === true) this.close();
+      if (isFatal(error)) this.close();
       throw error;
     }
   }

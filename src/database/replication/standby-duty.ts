@@ -2,8 +2,9 @@
  * The standby's role, in addition to replicating: it watches the primary, and takes the lease when the primary has
  * stopped or timed out.
  */
+import type { MemberParts } from './dependencies.ts';
 import { claimOf, isStandby, type Lease } from './lease.ts';
-import type { MemberParts, Running } from './member-parts.ts';
+import type { Running } from './member-parts.ts';
 import { replicaStatus } from './member-server.ts';
 import { STOPPED, type ReplicaDuty } from './replica-duty.ts';
 
@@ -90,7 +91,7 @@ export class StandbyDuty {
     const backoff = why === 'timeout' ? keeper.backoff() : {};
     const claim = { ...claimOf(self.id, lease.epoch + 1), alone: false, position, ...backoff };
     const isDone = await keeper.change(claim, lease);
-    if (isDone) log(`takes over from ${lease.primary ?? 'nobody'} at ${position}`);
+    if (isDone) log(`takes over as the primary from ${lease.primary ?? 'no other member'} at ${position}`);
     return isDone;
   }
 }

@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { messageOf, OperationError } from '../../base/errors.ts';
+import type { Log } from '../../base/log.ts';
 import { serverPaths } from '../single-server.ts';
 import { startTool, type ToolPlace } from './tool.ts';
 import { transactionsIn, unsharedEnd, type Comparison } from './unshared.ts';
@@ -28,7 +29,7 @@ export interface UnsharedParts extends ToolPlace {
   /** The server's own folder. */
   readonly folder: string;
   readonly serverId: number;
-  readonly log: (line: string) => void;
+  readonly log: Log;
   /** A monotonic clock, in ms. */
   readonly clock: () => number;
   readonly signal: AbortSignal;
@@ -58,7 +59,7 @@ export class UnsharedFiles {
     if (this.#parts.clock() - this.#lookedAt > LOOK_INTERVAL) void this.#look();
     if (this.#names.length === 0) return undefined;
     const files = this.#names.map((name) => join(this.#folder, name)).join(', ');
-    return `transactions that only it had are not in the database: see ${files}. Repeat what you need of them, then remove the file`;
+    return `it had errant transactions, which are not in the database: see ${files}. Reapply those that you need, then remove the file`;
   }
 
   /**
@@ -74,12 +75,16 @@ export class UnsharedFiles {
         logs.length === 0 ? undefined : await this.#find(logs, { serverId, logged: await logged() });
       if (found === undefined) return;
       log(
-        `transactions that ${other} does not have (${found.count}) are saved in ${await this.#write(found, other)}`,
+        `errant transactions that ${other} does not have (${found.count}) are saved in ${await this.#write(found, other)}`,
+        'warn',
       );
       await this.#look();
     } catch (error) {
       signal.throwIfAborted();
-      log(`what only it had can't be saved, and stays in data.replaced: ${messageOf(error)}`);
+      log(
+        `its errant transactions can't be saved, and remain in data.replaced: ${messageOf(error)}`,
+        'error',
+      );
     }
   }
 

@@ -45,7 +45,7 @@ const cases: readonly (readonly [cause: RegExp, words: string, log: string])[] =
 2026-11-23  1:53:05 0 [ERROR] Do you already have another server running on port: 3399 ?`,
   ],
   [
-    /another MariaDB is at work/,
+    /another MariaDB is using the same data/,
     'Unable to lock',
     `2026-11-23  1:53:05 0 [ERROR] InnoDB: Unable to lock ./ibdata1 error: 11
 2026-11-23  1:53:05 0 [ERROR] InnoDB: Plugin initialization aborted with error Cannot open a file`,
@@ -65,10 +65,10 @@ test('what is not known is told in its own words, or by how it ended', () => {
   const log = '2026-11-23  1:53:05 0 [ERROR] Something new\n2026-11-23  1:53:05 0 [ERROR] Aborting\n';
   assert.equal(
     diagnose({ code: 7, signal: null, log }),
-    'MariaDB ended with exit code 7 (it says: Something new)',
+    'MariaDB exited with code 7 (error log: Something new)',
   );
   assert.match(diagnose({ code: null, signal: 'SIGKILL', log: '' }), /SIGKILL.*memory limit/);
-  assert.equal(diagnose({ code: null, signal: 'SIGSEGV', log: '' }), 'MariaDB was ended by SIGSEGV');
+  assert.equal(diagnose({ code: null, signal: 'SIGSEGV', log: '' }), 'MariaDB was killed by SIGSEGV');
 });
 
 test('a volume is nearly full when little is left, both in bytes and as a share', () => {

@@ -8,7 +8,7 @@ export interface ServerExit {
 }
 
 /** This happens to a former primary that crashed in the middle of a migration. */
-export const CANNOT_TAKE_BACK = "it can't take back a change of the schema that nobody has acknowledged";
+export const CANNOT_TAKE_BACK = "it can't roll back a schema change that no replica has acknowledged";
 
 /** The patterns are tried in order, so a cause comes before its consequences. */
 const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
@@ -18,11 +18,11 @@ const causes: readonly (readonly [pattern: RegExp, sentence: string])[] = [
   ],
   [
     /Unable to lock \S*ibdata1|Can't lock aria control file/i,
-    'another MariaDB is at work on the same data: only one may',
+    'another MariaDB is using the same data: stop one of them',
   ],
   [
     /Unsupported redo log format|Upgrade after a crash is not supported|redo log was created with/i,
-    'the data is of another MariaDB version and was not shut down cleanly there: use the image that it was last used with',
+    'the data is from another MariaDB version, which did not shut down cleanly: use the image that it was last used with',
   ],
   [/Cannot truncate the binary log/i, CANNOT_TAKE_BACK],
   [
@@ -46,16 +46,15 @@ const consequences =
 
 /** Explains an unexpected exit, and quotes the most relevant line of the log. */
 export function diagnose({ code, signal, log }: ServerExit): string {
-  const how =
-    signal === null ? `MariaDB ended with exit code ${code ?? 0}` : `MariaDB was ended by ${signal}`;
+  const how = signal === null ? `MariaDB exited with code ${code ?? 0}` : `MariaDB was killed by ${signal}`;
   const errors = errorsOf(log);
   for (const [pattern, sentence] of causes) {
     const line = errors.find((error) => pattern.test(error));
-    if (line !== undefined) return `${how}: ${sentence} (it says: ${line})`;
+    if (line !== undefined) return `${how}: ${sentence} (error log: ${line})`;
   }
-  if (errors[0] !== undefined) return `${how} (it says: ${errors[0]})`;
+  if (errors[0] !== undefined) return `${how} (error log: ${errors[0]})`;
   if (signal !== 'SIGKILL') return how;
-  return `${how}: often that is the memory limit of its container; give the database more`;
+  return `${how}: the usual cause is the container's memory limit; give the database more memory`;
 }
 
 function errorsOf(log: string): string[] {

@@ -4,11 +4,11 @@ import { relative } from 'node:path';
 import { requireProgram } from '../../base/programs.ts';
 import { accountsSql, anywhere, ownMachine, type AccountHosts, type DatabaseAccounts } from '../accounts.ts';
 import { emptyTemporaryFolder, initialiseDataFolder } from '../data-folder.ts';
+import { erasureSql } from '../erasure.ts';
 import { serverPaths, singleServer, type SingleServerOptions } from '../single-server.ts';
 import { createSparseGcache } from '../storage/gcache.ts';
-import { FOLLOW_TABLES } from '../table-rights.ts';
+import { FOLLOW_TABLES, tableRightsSql } from '../table-rights.ts';
 import { finishWrites } from './finish-writes.ts';
-import { routinesSql } from './routines.ts';
 import type { ServerCommand } from './server-process.ts';
 import { claimData, programVersion, type Version } from './server-version.ts';
 import { volumeOf } from './volume.ts';
@@ -64,4 +64,9 @@ export const NOT_SHARED = 'SET SESSION wsrep_on = OFF';
 /** Returns the hosts from which accounts may log in. */
 export function hostsOf({ bindAddress }: ServerPlace): AccountHosts {
   return bindAddress === undefined ? ownMachine : anywhere;
+}
+
+/** Returns the single-line statements, for the administrator, that create Holdfast's stored procedures. */
+export function routinesSql(database: string, hosts: AccountHosts): string[] {
+  return [...tableRightsSql(database, hosts), ...erasureSql(hosts)];
 }

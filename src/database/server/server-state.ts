@@ -23,7 +23,7 @@ export function serverState(
   now: number,
 ): ServerState {
   if (life === undefined) return { state: 'absent' };
-  const { exitedAt, failures, exit: problem = 'it has ended' } = life;
+  const { exitedAt, failures, exit: problem = 'it has exited' } = life;
   if (exitedAt === undefined) return answer ?? { state: 'starting' };
   const died = { since: exitedAt, failures };
   return { state: stateAfterEnd(died, now), problem, startsIn: restartsIn(died, now) };

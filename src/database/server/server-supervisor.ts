@@ -4,6 +4,7 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { createConnection } from 'mysql2/promise';
+import { messageOf } from '../../base/errors.ts';
 import { sleep } from '../../base/sleep.ts';
 import { accountsChangeSql, adoptAccountsSql, type DatabaseAccounts } from '../accounts.ts';
 import { connectionOptions, connectionUrl } from '../connection-url.ts';
@@ -11,8 +12,14 @@ import { probeDatabase, type DatabaseAnswer } from '../probe.ts';
 import { serverPaths } from '../single-server.ts';
 import { FOLLOW_TABLES } from '../table-rights.ts';
 import { timedQuery } from '../timed-query.ts';
-import { hostsOf, NOT_SHARED, prepareServer, type ServerPlace, type WantedServer } from './prepare-server.ts';
-import { routinesSql } from './routines.ts';
+import {
+  hostsOf,
+  NOT_SHARED,
+  prepareServer,
+  routinesSql,
+  type ServerPlace,
+  type WantedServer,
+} from './prepare-server.ts';
 import { isRunning, type ServerLife, type ServerProcess } from './server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
 import type { Version } from './server-version.ts';
@@ -86,7 +93,7 @@ export class ServerSupervisor {
       this.#failedStart = undefined;
     } catch (error) {
       const failures = (this.#failedStart?.failures ?? 0) + 1;
-      this.#failedStart = { exitedAt: clock(), failures, exit: reasonOf(error) };
+      this.#failedStart = { exitedAt: clock(), failures, exit: messageOf(error) };
       throw error;
     } finally {
       this.#starting = undefined;
@@ -178,7 +185,9 @@ export class ServerSupervisor {
       if (changes.length > 0) onChange();
       return {};
     } catch (error) {
-      return { problem: `the accounts could not be changed, those before stay in force: ${reasonOf(error)}` };
+      return {
+        problem: `the accounts could not be changed, so the previous ones stay active: ${messageOf(error)}`,
+      };
     }
   }
 }
@@ -189,8 +198,11 @@ function withoutAnswer(answer: DatabaseAnswer & { answers: false }, isFirst: boo
   if (isFirst && !answer.refused) return { state: 'unready' };
   // The server still serves its existing connections.
   if (answer.isFull)
-    return { state: 'ready', problem: 'all its connections are taken: let each service open fewer' };
-  return { state: 'unready', problem: `MariaDB does not answer: ${answer.reason}` };
+    return {
+      state: 'ready',
+      problem: 'it has reached max_connections: reduce the connection pool of each service',
+    };
+  return { state: 'unready', problem: `MariaDB does not respond: ${answer.reason}` };
 }
 
 /** @returns the rows of the last statement */
@@ -207,9 +219,4 @@ async function carryOut(url: string, statements: readonly string[]): Promise<unk
   } finally {
     connection.destroy();
   }
-}
-
-function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? `${error.message}: ${error.cause.message}` : error.message;
 }

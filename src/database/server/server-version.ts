@@ -36,7 +36,7 @@ export function compareSeries(a: Version, b: Version): number {
 export async function programVersion(program: string): Promise<Version> {
   const { stdout } = await promisify(execFile)(program, ['--no-defaults', '--version'], { timeout: askMs });
   const version = parseVersion(stdout.replace(/^.*\bVer\b/, ''));
-  if (version === undefined) throw new OperationError(`${program} does not tell its version: ${stdout}`);
+  if (version === undefined) throw new OperationError(`${program} did not report its version: ${stdout}`);
   return version;
 }
 

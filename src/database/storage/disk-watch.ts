@@ -49,7 +49,7 @@ export class DiskWatch {
       this.#lastFailure = undefined;
     } catch (error) {
       const failure = messageOf(error);
-      if (failure !== this.#lastFailure) log(`can't purge its binary logs: ${failure}`);
+      if (failure !== this.#lastFailure) log(`can't purge its binary logs: ${failure}`, 'warn');
       this.#lastFailure = failure;
     } finally {
       session.close();

@@ -114,7 +114,7 @@ export function changeRefusal(tables: readonly Table[], topology: SeveralServers
   const refused = tables.flatMap((table) => tableProblems(table, topology)).filter((one) => one.isRefused);
   if (refused.length === 0) return undefined;
   return [
-    `the database can't change to ${topology} until these tables are fixed under its present topology:`,
+    `the database can't change to ${topology} until these tables are fixed under its current topology:`,
     ...refused.map((problem) => `  ${describeProblem(problem)}`),
   ].join('\n');
 }

@@ -58,7 +58,7 @@ export class TableWatch {
   async allows(topology: SeveralServers): Promise<boolean> {
     if (!(await this.#refresh())) return false;
     const refusal = changeRefusal(this.#tables, topology);
-    if (refusal !== undefined && refusal !== this.#refusal) this.#parts.log(refusal);
+    if (refusal !== undefined && refusal !== this.#refusal) this.#parts.log(refusal, 'warn');
     this.#refusal = refusal;
     return refusal === undefined;
   }

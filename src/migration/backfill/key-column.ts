@@ -45,25 +45,25 @@ export async function readKeyColumn(
     [database, table],
   );
   const { kind, estimate, transactions } = (found ?? {}) as Record<string, unknown>;
-  if (kind === undefined) return `there is no table ${table} to walk`;
-  if (kind === 'VIEW') return `${table} is a view: name the table below it`;
+  if (kind === undefined) return `there is no table ${table} to backfill`;
+  if (kind === 'VIEW') return `${table} is a view: name its base table`;
   if (transactions !== 'YES')
-    return `the table ${table} has no transactions: a chunk can't be committed together with its place`;
+    return `the table ${table} is not transactional: a chunk can't be committed together with its progress`;
   const [[facts]] = await connection.query<RowDataPacket[]>(
     `SELECT DATA_TYPE AS type, COLUMN_TYPE AS columnType, CHARACTER_SET_NAME AS charset, COLLATION_NAME AS collation,
        IS_NULLABLE AS nullable, EXTRA AS extra, GENERATION_EXPRESSION AS generated
      FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = ? AND TABLE_NAME = ? AND COLUMN_NAME = ?`,
     [database, table, key],
   );
-  if (!facts) return `the table ${table} has no column ${key} to walk along`;
+  if (!facts) return `the table ${table} has no column ${key} to use as the key`;
   const column = facts as unknown as ColumnFacts;
   const obstacle = obstacleOf(`${table}.${key}`, column);
   if (obstacle !== undefined) return obstacle;
   if (!(await isUnique(connection, database, { table, key })))
-    return `${table}.${key} has no unique index of its own: rows of one key could be in two chunks`;
+    return `${table}.${key} has no unique index of its own: rows with the same key could be in two chunks`;
   const form = formOf(column);
   if (!form)
-    return `${table}.${key} is a ${column.type}: a backfill walks along numbers, texts, dates or binary keys`;
+    return `${table}.${key} is a ${column.type}: a backfill needs a numeric, string, date or binary key`;
   return {
     table: `${quoted(database)}.${quoted(table)}`,
     column: quoted(key),
@@ -74,9 +74,9 @@ export async function readKeyColumn(
 
 /** Rejects a column whose values can be missing, or can change without the migrator noticing. */
 function obstacleOf(name: string, { nullable, extra, generated }: ColumnFacts): string | undefined {
-  if (nullable === 'YES') return `${name} may be NULL: a row without a key would be left out`;
+  if (nullable === 'YES') return `${name} may be NULL: a row without a key would be skipped`;
   if (generated !== null) return `${name} is generated: its value changes with other columns`;
-  if (/on update/i.test(extra)) return `${name} changes by itself (${extra}): a row could be walked twice`;
+  if (/on update/i.test(extra)) return `${name} changes by itself (${extra}): a row could be processed twice`;
   return undefined;
 }
 

@@ -75,7 +75,7 @@ async function obstacleAt(replica: Replica, position: string): Promise<string | 
     return Number(found?.['missed']) === 0 ? undefined : `the replica ${replica.name} is behind`;
   } catch (error) {
     forget(replica);
-    return `the replica ${replica.name} can't be asked: ${reasonOf(error)}`;
+    return `the replica ${replica.name} can't be queried: ${reasonOf(error)}`;
   }
 }
 

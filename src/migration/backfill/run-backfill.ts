@@ -10,13 +10,14 @@
  */
 
 import { sleepOrThrow } from '../../base/sleep.ts';
+import { isFatal } from '../../database/server-error.ts';
 import { leadingWords } from '../allowed-statement.ts';
 import { schemaFingerprint } from '../fingerprint.ts';
 import type { Expectation } from '../journal-writing.ts';
 import { LeaseLost } from '../lease.ts';
 import type { Backfill } from '../migration-set.ts';
 import { settle, transactionAfter, type Failure, type Task, type Workplace } from '../run-statement.ts';
-import { connectionLost, isFatal, pauseBefore } from '../statement-error.ts';
+import { connectionLost, pauseBefore } from '../statement-error.ts';
 import { tagged } from '../statement-tag.ts';
 import { firstPace, nextPace, pauseAfter, slower, type Pace } from './chunk-pace.ts';
 import { backfillStatus, isProgressOf, type ChunkProgress } from './chunk-progress.ts';
@@ -222,14 +223,16 @@ async function runOnChunk(walk: Walk): Promise<void> {
   if (!isUpdate) await rememberEnd(connection, key);
   const [result] = await connection.query(tagged(statement.sql));
   if (transactionAfter(result) === 'committed')
-    throw new BackfillRefused('the statement commits by itself: its chunk and the journal would come apart');
+    throw new BackfillRefused(
+      'the statement commits implicitly, so its chunk would not be atomic with the journal',
+    );
   if (before !== undefined && (await keysOf(connection, key)) !== before)
     throw new BackfillRefused(
-      `it changes ${key.column}, along which it walks: rows would be met twice or never`,
+      `it changes ${key.column}, the key of the backfill: rows would be processed twice or never`,
     );
   if (!isUpdate && (await hasRowsBehindEnd(connection, key)))
     throw new BackfillRefused(
-      `it adds rows to ${key.table}, the table that it walks: it would come to them as well, without end`,
+      `it adds rows to ${key.table}, the table being backfilled: it would process them too and never finish`,
     );
 }
 

@@ -4,7 +4,7 @@ import { loadObstacle, smoothed } from './server-load.ts';
 
 test('a backfill waits while many statements run', () => {
   assert.equal(loadObstacle({ Threads_running: 25 }, undefined), undefined);
-  assert.match(loadObstacle({ Threads_running: 26 }, undefined) ?? '', /26 statements run/);
+  assert.match(loadObstacle({ Threads_running: 26 }, undefined) ?? '', /26 statements are running/);
 });
 
 test('it waits when a node has slowed the cluster down since it looked last', () => {

@@ -66,7 +66,7 @@ export function loadObstacle(
   looks = 0,
 ): string | undefined {
   const threads = status.Threads_running ?? 0;
-  if (threads > mostThreads) return `${threads} statements run on the server`;
+  if (threads > mostThreads) return `${threads} statements are running on the server`;
   const pausedNs = status.wsrep_flow_control_paused_ns ?? 0;
   if (pausedNs > (before?.wsrep_flow_control_paused_ns ?? Infinity)) return 'a node of the cluster is behind';
   return looks < mostFullLooks && isLogFull(status) ? 'the redo log of the server is nearly full' : undefined;

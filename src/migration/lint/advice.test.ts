@@ -33,6 +33,6 @@ test('a duplicate is answered by what made it one', () => {
 });
 
 test('another default is to be given by the new version itself', () => {
-  assert.match(rewriteOf({ rule: 'changes-effect', hasNewDefault: true }), /give the value itself/);
+  assert.match(rewriteOf({ rule: 'changes-effect', hasNewDefault: true }), /supply the value itself/);
   assert.match(rewriteOf({ rule: 'changes-effect' }), /expand first/);
 });

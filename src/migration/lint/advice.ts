@@ -5,9 +5,9 @@ import type { Rule } from './rules.ts';
 import type { GoneName } from './schema-names.ts';
 
 /** How the advice refers to a contract migration, which removes what older versions need. */
-export const contractMark = 'marked "-- holdfast: contract"';
+export const contractMark = 'with "-- holdfast: contract"';
 
-const contractLater = `expand first: add the new form beside the old one and keep both alike (a trigger, a default, a view of the old name); take the old one away in a file ${contractMark}`;
+const contractLater = `expand first: add the new form beside the old one and keep both in sync (with a trigger, a default, or a view under the old name); drop the old one in a file ${contractMark}`;
 
 /** The advice by server error number. See https://mariadb.com/kb/en/mariadb-error-codes/. */
 const byCode = new Map<number, string>([
@@ -17,34 +17,34 @@ const byCode = new Map<number, string>([
     'the old name has to stay: in one RENAME TABLE a TO b, c TO a, with c a table or a view that takes its place',
   ],
   [1305, `the routine has to stay: use CREATE OR REPLACE, and drop it in a file ${contractMark}`],
-  [1318, 'parameters of a routine stay as they are: make the new form under another name'],
+  [1318, "keep the routine's parameters: create the new form under another name"],
   [
     1136,
-    'an INSERT without column names counts the columns: add the column as INVISIBLE, or in another table',
+    'an INSERT without column names depends on the column count: add the column as INVISIBLE, or in another table',
   ],
-  [1364, `give the column a default, or let it be NULL; take the default away in a file ${contractMark}`],
+  [1364, `give the column a default, or let it be NULL; drop the default in a file ${contractMark}`],
   [1048, `let the column be NULL until no old version writes NULL; then NOT NULL in a file ${contractMark}`],
   [1052, 'the new column has the name of one in a joined table: give it another name'],
   [
     1062,
-    `make the index without UNIQUE first; let the new version keep the rows apart; UNIQUE in a file ${contractMark}`,
+    `create the index without UNIQUE first, have the new version avoid duplicates, and add UNIQUE in a file ${contractMark}`,
   ],
   [1176, `the index is named by a query: drop it in a file ${contractMark}`],
   [1191, `a full text search needs exactly this index: drop it in a file ${contractMark}`],
-  [1264, `let the wide type stay until no old version writes to it; narrow it in a file ${contractMark}`],
-  [1265, 'let the old values stay allowed until no old version writes them'],
+  [1264, `keep the wide type until no old version writes to it; narrow it in a file ${contractMark}`],
+  [1265, 'keep allowing the old values until no old version writes them'],
   [
     1267,
     'both columns of a comparison get the same collation in one release: add a new column with it and move to that',
   ],
   [1366, 'the character set has to hold all that the old version writes: add a new column and move to it'],
-  [1406, `let the long type stay until no old version writes to it; shorten it in a file ${contractMark}`],
+  [1406, `keep the long type until no old version writes to it; shorten it in a file ${contractMark}`],
   [1452, `the old version writes values without a match: add the foreign key in a file ${contractMark}`],
-  [1451, `the old version deletes rows that are referred to: add the foreign key in a file ${contractMark}`],
+  [1451, `the old version deletes rows that are referenced: add the foreign key in a file ${contractMark}`],
   [1526, 'add a partition for the rest: VALUES LESS THAN (MAXVALUE)'],
   [
     1906,
-    'a generated column can not be written: keep both as plain columns, alike by triggers, until contract',
+    'a generated column cannot be written: keep both as plain columns, synced by triggers, until the contract migration',
   ],
   [4025, `the old version writes what the CHECK forbids: add it in a file ${contractMark}`],
 ]);
@@ -61,23 +61,23 @@ const byRule: Readonly<Record<Rule, string>> = {
   'requires-value':
     'give the column a default, or let it be NULL, until no instance of the old version is left',
   'breaks-object':
-    'make the view or trigger anew in the same migration, by CREATE OR REPLACE, or leave what it refers to',
-  'restarts-sequence': 'make a new sequence, and let the new version use that',
-  'copies-table': 'add a new column instead and fill it by a backfill; or allow it where the table is small',
-  'blocks-writes': 'make it when nobody writes, or allow it where the table is small',
-  'locks-rows':
-    'go through the rows in chunks, by a file of its own marked "-- holdfast: backfill TABLE by KEY"',
+    'recreate the view or trigger in the same migration with CREATE OR REPLACE, or keep what it refers to',
+  'restarts-sequence': 'create a new sequence, and let the new version use that',
+  'copies-table':
+    'add a new column instead and fill it with a backfill; or allow it where the table is small',
+  'blocks-writes': 'run it when there are no writes, or allow it where the table is small',
+  'locks-rows': 'process the rows in chunks, in a separate file with "-- holdfast: backfill TABLE by KEY"',
   'stalls-cluster':
-    'add a new column at the end, which is instant, and fill it by a backfill; or allow it at an hour when nobody writes',
+    'add a new column at the end, which is instant, and fill it with a backfill; or allow it and run it when there are no writes',
   'unsafe-engine': 'use ENGINE=InnoDB',
   'no-primary-key': 'give the table a primary key',
-  'changes-others': 'leave it to whom it belongs',
+  'changes-others': 'leave it to the application that owns it',
   'rebuilds-table':
     'add a new column at the end instead, which is instant; or allow it where the table is small',
 };
 
-const otherCollation = `the new collation or type takes for equal what was different: leave the columns of unique keys as they are, by a COLLATE of their own, until a file ${contractMark}`;
-const otherDefault = `let the new version give the value itself, and change the default in a file ${contractMark}`;
+const otherCollation = `the new collation or type treats distinct values as equal: keep the columns of unique keys unchanged, with their own COLLATE, until a file ${contractMark}`;
+const otherDefault = `let the new version supply the value itself, and change the default in a file ${contractMark}`;
 
 /** Errors that mean that a name is gone, or that the column count has changed. */
 const nameCodes = new Set([1054, 1136, 1146, 1305, 4091]);
@@ -117,7 +117,7 @@ function keepName({ kind, column, successor }: GoneName): string {
   }
   return column === undefined
     ? `the old name has to stay: in one RENAME TABLE a TO b, c TO a, with c a view that takes its place; drop that in a file ${contractMark}`
-    : `add ${successor} as a new column, keep both alike by triggers, fill it by a backfill, and drop the old one in a file ${contractMark}`;
+    : `add ${successor} as a new column, keep both in sync with triggers, fill it with a backfill, and drop the old one in a file ${contractMark}`;
 }
 
 /** The advice for something that is missing between two statements and back afterwards. */

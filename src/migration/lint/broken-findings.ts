@@ -16,8 +16,8 @@ const ruleOf: Readonly<Record<Difference['how'], Rule>> = {
 
 const guess = {
   severity: 'warning',
-  message: 'the running version may miss the rows that are deleted here: those on the shadow are made up',
-  rewrite: 'see that no version that runs needs such rows',
+  message: 'the running version may miss the rows that are deleted here: those on the shadow are synthetic',
+  rewrite: 'make sure that no running version needs such rows',
 } as const;
 
 /** Returns one finding for each combination of step, rule and error. */

@@ -57,7 +57,7 @@ export class BrokenObjects {
             findingOf(step, {
               rule: 'breaks-object',
               severity: 'error',
-              message: `the ${object} does not work any more: ${reason}`,
+              message: `the ${object} no longer works: ${reason}`,
             }),
           ]
         : [],

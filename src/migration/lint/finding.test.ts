@@ -11,7 +11,7 @@ const step = (phase: string): Step =>
 
 test('in a contract nobody is told to make a contract', () => {
   const found = { rule: 'breaks-statement', code: 1054 } as const;
-  assert.match(findingOf(step('expand'), found).rewrite, /in a file marked/);
+  assert.match(findingOf(step('expand'), found).rewrite, /in a file with "-- holdfast: contract"/);
   assert.equal(findingOf(step('contract'), found).severity, 'warning');
   assert.match(findingOf(step('contract'), found).rewrite, /^nothing, if/);
   assert.match(findingOf(step('contract'), { rule: 'fails' }).rewrite, /^correct/);

@@ -1,6 +1,7 @@
 /** Reads the tables that the running version knows, and their rows, through the names that it knows. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
+import { isFatal } from '../../database/server-error.ts';
 import { journalTable, leaseTable, quoted } from '../own-tables.ts';
 import type { KnownTable, TableRows } from './effect.ts';
 
@@ -52,7 +53,7 @@ async function canBeRead(connection: Connection, table: KnownTable): Promise<boo
     await connection.query(`${rowsText(table)} LIMIT 0`);
     return true;
   } catch (error) {
-    if ((error as { fatal?: unknown }).fatal === true) throw error;
+    if (isFatal(error)) throw error;
     return false;
   }
 }

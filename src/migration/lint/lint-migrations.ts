@@ -91,7 +91,7 @@ async function lintOnShadow(options: LintOptions, situation: Situation): Promise
     for (const table of inTheWay) unfilled.add(table);
     const place = `${step.file.file}:${step.statement.line}`;
     open.push(
-      `what made-up rows in ${inTheWay.join(', ')} would show: with them ${place} fails (${message})`,
+      `what synthetic rows in ${inTheWay.join(', ')} would show: with them ${place} fails (${message})`,
     );
   }
 }

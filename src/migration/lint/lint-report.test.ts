@@ -40,7 +40,7 @@ test('a recorded statement that could not be tried stands out', () => {
   const open = { ...report, findings: [], unchecked: [text, 'something'], untried };
   assert.deepEqual(describeReport(open).slice(3), [
     '2 statements: 0 errors, 0 warnings',
-    '1 recorded statement could not be tried, and may break: give the recording rows or values with which that works, or take out what is not sent any more',
+    '1 recorded statement could not be tried, and may break: add rows or values to the recording that make them work, or remove statements that are no longer sent',
   ]);
   assert.deepEqual(githubAnnotations('db', open), [
     `::warning title=not checked::${text}`,

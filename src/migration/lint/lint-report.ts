@@ -20,7 +20,7 @@ export function describeReport({ findings, unchecked, statements, untried }: Lin
     untried.length === 0
       ? []
       : [
-          `${counted(untried.length, 'recorded statement')} could not be tried, and may break: give the recording rows or values with which that works, or take out what is not sent any more`,
+          `${counted(untried.length, 'recorded statement')} could not be tried, and may break: add rows or values to the recording that make them work, or remove statements that are no longer sent`,
         ];
   return [...lines, ...open, summary, ...missing];
 }

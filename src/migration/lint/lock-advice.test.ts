@@ -8,7 +8,7 @@ test('what costs less in statements of its own is shown so', () => {
   const apart = ['ALTER TABLE shops ADD mark INT', 'ALTER TABLE shops ADD INDEX (mark)'];
   assert.match(
     lockAdvice({ parts: [], apart, definition: '' }),
-    /own.*: ALTER TABLE shops ADD mark INT; ALTER TABLE shops ADD INDEX/,
+    /separate.*: ALTER TABLE shops ADD mark INT; ALTER TABLE shops ADD INDEX/,
   );
 });
 
@@ -17,7 +17,7 @@ test('each kind of change has an advice of its own', () => {
   assert.match(advice('ADD CONSTRAINT positive CHECK (a > 0)'), /triggers/);
   assert.match(advice('ADD total INT AS (a + b) STORED'), /VIRTUAL/);
   assert.match(advice('CHANGE a b BIGINT'), /backfill.*contract/);
-  assert.match(advice('OPTIMIZE TABLE t'), /leave it out/);
+  assert.match(advice('OPTIMIZE TABLE t'), /remove it/);
   assert.match(advice('DROP PRIMARY KEY'), /a table of the new form/);
 });
 

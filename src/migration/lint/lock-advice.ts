@@ -13,23 +13,23 @@ export interface Costly {
   readonly definition: string;
 }
 
-const quietHour = 'do it at an hour when nobody writes';
+const quietHour = 'run it when there are no writes';
 
 const byPart: readonly (readonly [RegExp, string])[] = [
   [
     /\bFOREIGN\s+KEY\b/i,
-    'put SET foreign_key_checks = 0 before it: then the server copies nothing, and looks at no row that is there, so look for rows without a match first',
+    'put SET foreign_key_checks = 0 before it: then the server copies nothing, and checks no existing row, so look for rows without a match first',
   ],
   [
     /\bCHECK\s*\(/i,
-    'for a CHECK the server copies the table: triggers BEFORE INSERT and BEFORE UPDATE can refuse the same and are made at once',
+    'for a CHECK the server copies the table: triggers BEFORE INSERT and BEFORE UPDATE can enforce the same rule and are created instantly',
   ],
-  [/\b(?:FULLTEXT|SPATIAL)\b/i, `nobody can write while the server makes such an index: ${quietHour}`],
+  [/\b(?:FULLTEXT|SPATIAL)\b/i, `writes block while the server builds such an index: ${quietHour}`],
   [/\b(?:STORED|PERSISTENT)\b/i, 'make the column VIRTUAL, which is instant; it can have an index too'],
-  [/^(?:OPTIMIZE|FORCE|ENGINE)\b/i, `it only writes the table anew as it is: leave it out, or ${quietHour}`],
+  [/^(?:OPTIMIZE|FORCE|ENGINE)\b/i, `it only rebuilds the table unchanged: remove it, or ${quietHour}`],
   [
     /^(?:MODIFY|CHANGE)\b/i,
-    `add a column of the new kind beside it, fill that by a backfill, and take the old one away in a file ${contractMark}`,
+    `add a column of the new type beside it, fill that with a backfill, and drop the old one in a file ${contractMark}`,
   ],
 ];
 const column =
@@ -38,7 +38,7 @@ const index =
   /^(?:ADD\s+(?:UNIQUE\s+)?(?:INDEX|KEY|UNIQUE)|CREATE\s+(?:OR\s+REPLACE\s+)?(?:UNIQUE\s+)?INDEX)\b/i;
 
 export function lockAdvice({ parts, apart, definition }: Costly): string {
-  if (apart) return `as statements of their own these do without that: ${apart.join('; ')}`;
+  if (apart) return `as separate statements these avoid that cost: ${apart.join('; ')}`;
   const [part = ''] = parts;
   const advice = byPart.find(([pattern]) => pattern.test(part))?.[1] ?? adviceFor(part, definition);
   return `${advice}; or allow it where the table is small`;
@@ -47,7 +47,7 @@ export function lockAdvice({ parts, apart, definition }: Costly): string {
 function adviceFor(part: string, definition: string): string {
   if (index.test(part)) return quietHour;
   if (!column.test(part))
-    return `make a table of the new form beside the old one and fill it, or ${quietHour}`;
+    return `create a table of the new form beside the old one and fill it, or ${quietHour}`;
   const obstacle = obstacleIn(definition);
   if (/^DROP/i.test(part)) return `${obstacle}: leave the column where it is, or ${quietHour}`;
   return `${obstacle}: put the column into a table of its own with the same key, or ${quietHour}`;

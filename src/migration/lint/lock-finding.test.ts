@@ -17,7 +17,7 @@ test('a copy of a large table is an error with its time and disk, of a small one
     rule: 'copies-table',
     severity: 'error',
     message:
-      'the table is copied, and the application can not write to it meanwhile: big has about 5000000 rows; roughly 52 s, 1024 MB of disk',
+      'the table is copied, and the application cannot write to it meanwhile: big has about 5000000 rows; roughly 52 s, 1024 MB of disk',
   });
   assert.equal(lockFinding(trial, { altered, sizes: new Map() }), undefined);
 });

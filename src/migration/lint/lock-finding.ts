@@ -49,8 +49,8 @@ function writesAnew({ algorithm }: Pick<Trial, 'algorithm'>): boolean {
 }
 
 const costs = {
-  'copies-table': 'the table is copied, and the application can not write to it meanwhile',
-  'blocks-writes': 'the application can not write to the table meanwhile',
+  'copies-table': 'the table is copied, and the application cannot write to it meanwhile',
+  'blocks-writes': 'the application cannot write to the table meanwhile',
   'stalls-cluster': 'every write of the cluster waits meanwhile, to other tables and on other nodes too',
-  'rebuilds-table': 'the table is rebuilt while the application goes on',
+  'rebuilds-table': 'the table is rebuilt while the application keeps writing',
 } as const;

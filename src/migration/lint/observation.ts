@@ -102,7 +102,7 @@ export function differences(compared: Compared, before: Done, after: Observation
 function resultDifference(compared: Compared, before: Done, after: Done): Difference[] {
   const found = before.results.flatMap((was, index): Omit<Difference, 'how'>[] => {
     const is = after.results[index];
-    if (!is) return [{ detail: 'returns no rows any more' }];
+    if (!is) return [{ detail: 'no longer returns rows' }];
     const columns = changedColumns(was, is);
     const rows = compared.unstable.wholeResult ? undefined : rowDifference(compared, columns, [was, is]);
     return [...[...columns.values()].map((detail) => ({ detail })), ...(rows ? [rows] : [])];

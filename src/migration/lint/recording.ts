@@ -53,7 +53,7 @@ const recordedRows = z
     values: z.array(z.array(z.union([z.string(), z.number()]).nullable())),
   })
   .refine(({ columns, values }) => values.every(({ length }) => length === columns.length), {
-    error: 'a row has as many values as there are columns',
+    error: 'a row must have as many values as there are columns',
   });
 
 export type Parameter = z.infer<typeof parameter>;

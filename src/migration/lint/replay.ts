@@ -56,7 +56,7 @@ export const endsTransaction = 0;
 const commits = {
   kind: 'refused',
   code: endsTransaction,
-  message: 'it ends its transaction by itself',
+  message: 'it ends its own transaction',
 } as const;
 
 /** The number of extra result sets besides the tables: the warnings, the transaction state and the ROLLBACK. */

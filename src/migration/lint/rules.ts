@@ -4,25 +4,25 @@ import { WrongMigrations } from '../migration-failure.ts';
 import type { MigrationSet } from '../migration-set.ts';
 
 export const rules = {
-  fails: 'the statement does not run where the ones before it have run',
+  fails: 'the statement fails after the earlier ones have run',
   'breaks-statement': 'the running version sends something that the server then refuses',
-  'changes-result': 'the running version reads something else than before',
-  'changes-effect': 'the running version writes something else than before',
-  'adds-warning': 'the server warns of what the running version sends',
+  'changes-result': 'the running version reads something different than before',
+  'changes-effect': 'the running version writes something different than before',
+  'adds-warning': 'the server warns about what the running version sends',
   'refuses-values': 'values that the running version may send are refused, or do something else',
   'removes-name': 'what the running version may use is gone',
   'requires-value': 'an INSERT of the running version may be refused',
   'breaks-object': 'a view or a trigger refers to something that is gone',
-  'restarts-sequence': 'a sequence gives numbers a second time',
-  'copies-table': 'the table is copied and the application can not write to it meanwhile',
-  'blocks-writes': 'the application can not write to the table meanwhile',
+  'restarts-sequence': 'a sequence returns the same numbers again',
+  'copies-table': 'the table is copied and the application cannot write to it meanwhile',
+  'blocks-writes': 'the application cannot write to the table meanwhile',
   'locks-rows':
-    'the application can not write to the rows that the statement reads or changes until it is done',
-  'stalls-cluster': 'no node of the cluster takes a write meanwhile',
+    'the application cannot write to the rows that the statement reads or changes until it is done',
+  'stalls-cluster': 'writes block on every node of the cluster meanwhile',
   'rebuilds-table': 'the table is rebuilt, which takes time, disk and replication',
-  'unsafe-engine': 'several servers do not keep the rows of a table of this engine alike',
+  'unsafe-engine': 'the rows of a table with this engine can differ between servers',
   'no-primary-key': 'other servers may scan the table for each changed row',
-  'changes-others': "a baseline has said that this is not the application's",
+  'changes-others': 'a baseline assigned this object to another application',
 } as const;
 
 export type Rule = keyof typeof rules;
@@ -38,5 +38,5 @@ export function requireKnownRules({ files }: MigrationSet): void {
   );
   if (unknown.length === 0) return;
   const known = `the rules are ${Object.keys(rules).join(', ')}`;
-  throw new WrongMigrations('a finding is allowed by the name of its rule', [...unknown, known]);
+  throw new WrongMigrations('an "allow" directive must name a rule', [...unknown, known]);
 }

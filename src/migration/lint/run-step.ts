@@ -69,7 +69,7 @@ async function lockCost(
   if (!found) return [];
   if (!stopsCluster && asksForLock(sql))
     return [
-      { ...found, rewrite: 'leave out its LOCK clause, so that the server takes the weakest lock it can' },
+      { ...found, rewrite: 'remove its LOCK clause, so that the server takes the weakest lock it can' },
     ];
   const costly = await findCostly(place, {
     sql,
@@ -93,7 +93,7 @@ async function lockedFinding(
         fromBytes: smallBytes,
       });
   if (rows === undefined || rows === 'unknown') return [];
-  const message = `the application can not write to ${describeLocked(rows)}, until the statement is done`;
+  const message = `the application cannot write to ${describeLocked(rows)}, until the statement is done`;
   return [{ rule: 'locks-rows', severity: 'error', message }];
 }
 

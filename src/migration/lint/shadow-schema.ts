@@ -2,6 +2,7 @@
 
 import type { Connection } from 'mysql2/promise';
 import { OperationError, UserError } from '../../base/errors.ts';
+import { isFatal } from '../../database/server-error.ts';
 import { reasonOf, restoreSession, type SessionSettings } from '../connect.ts';
 import { readSchema } from '../fingerprint.ts';
 import { quoted } from '../own-tables.ts';
@@ -46,9 +47,9 @@ export async function makeSchema(
   for (const connection of [application, migrator]) await connection.query(`USE ${quoted(live.database)}`);
   const [problem] = await loadSchema(migrator, schema.objects);
   if (problem !== undefined) throw new OperationError(`the live schema could not be copied: ${problem}`);
-  const why = failed ?? 'the files do not lead to the live schema';
+  const why = failed ?? 'the files do not produce the live schema';
   return [
-    `${why}: it was copied without rows: those of the recording, and made-up ones, are there for its statements`,
+    `${why}: it was copied without rows, so the recorded statements see only recorded and synthetic rows`,
   ];
 }
 
@@ -73,7 +74,7 @@ async function runHistory(
     try {
       await migrator.query(step.statement.sql);
     } catch (error) {
-      if ((error as { fatal?: unknown }).fatal === true) throw error;
+      if (isFatal(error)) throw error;
       return `${file.file}:${step.statement.line} does not run on an empty database: ${reasonOf(error)}`;
     }
   }
@@ -91,7 +92,7 @@ export async function insertRows(application: Connection, recorded: readonly Rec
     try {
       await application.query(`REPLACE INTO ${quoted(table)} (${names}) VALUES ?`, [values]);
     } catch (error) {
-      if ((error as { fatal?: unknown }).fatal === true) throw error;
+      if (isFatal(error)) throw error;
       throw new UserError(
         `the recorded rows of ${table} don't fit the schema, so correct them in the recording: ${reasonOf(error)}`,
       );

@@ -4,8 +4,9 @@
  */
 
 import type { Connection } from 'mysql2/promise';
-import { UserError } from '../../base/errors.ts';
 import type { SeveralServers } from '../../app/several-servers.ts';
+import { UserError } from '../../base/errors.ts';
+import { requireProgram } from '../../base/programs.ts';
 import { readSession, type SessionSettings } from '../connect.ts';
 import type { Schema } from '../fingerprint.ts';
 import { Journal } from '../journal.ts';
@@ -14,13 +15,13 @@ import { appliedSteps, lookAndPlan, pendingSteps } from '../look.ts';
 import { MigrationRefused, wrongFolder } from '../migration-failure.ts';
 import { compareVersions, type MigrationSet, type Statement } from '../migration-set.ts';
 import { obstaclesOf } from '../obstacles.ts';
+import { installedVersion } from '../shadow/installed-version.ts';
 import { readLiveSettings, type LiveSettings } from '../shadow/live-settings.ts';
 import type { Step } from '../shadow/rehearsal.ts';
 import { dumpSchema, type DumpedObject } from '../shadow/schema-dump.ts';
 import { readTableSizes, smallBytes, type TableSizes } from '../table-sizes.ts';
 import { readOwnTopology } from '../tables/own-topology.ts';
 import { readGrants } from '../unseen.ts';
-import { standaloneSettings } from './standalone-settings.ts';
 
 export interface Situation {
   readonly live: LiveSettings;
@@ -113,4 +114,19 @@ async function foretellLocked(
     if (rows !== 'unknown') found.set(statement, rows);
   }
   return found;
+}
+
+const standaloneDatabase = 'lint';
+
+/** Without a live database, the shadow gets the installed server's settings. @throws UserError if there is none */
+export async function standaloneSettings(searchPath: string): Promise<LiveSettings> {
+  const version = (await installedVersion(requireProgram('mariadbd', searchPath))) ?? '';
+  return {
+    database: standaloneDatabase,
+    createDatabase: `CREATE DATABASE ${standaloneDatabase} CHARACTER SET utf8mb4`,
+    user: 'lint',
+    host: '%',
+    version,
+    startOptions: {},
+  };
 }

@@ -44,7 +44,7 @@ export function notChecked(
 function notSent(recording: Recording | undefined, baseline: Baseline): string[] {
   if (!recording || recording.statements.length === 0) {
     const why = recording ? 'the recording has no statement' : 'there is no recording of what it sends';
-    return [`what the running version would notice: ${why}; make one with holdfast migrate record`];
+    return [`what the running version would notice: ${why}; create one with holdfast migrate record`];
   }
   const empty = baseline.statements
     .filter(({ isWrite, done }) => !isWrite && done.results.every(({ rows }) => rows.length === 0))

@@ -52,9 +52,7 @@ export async function recordStatements(options: RecordOptions): Promise<Statemen
   const { url, durationMs, accounts, signal, progress } = options;
   const { database } = parseConnectionUrl(url);
   if (database === undefined)
-    throw new UserError(
-      `the database URL ${redacted(url)} names no database: write it behind the last slash`,
-    );
+    throw new UserError(`the database URL ${redacted(url)} names no database: add it after the last slash`);
   const limitSeconds = (durationMs + graceMs) / 1_000;
   const { log, leftover } = await ServerLog.open({ url, limitSeconds, signal });
   try {
@@ -71,7 +69,7 @@ export async function recordStatements(options: RecordOptions): Promise<Statemen
   } catch (error) {
     if (error instanceof UserError || error instanceof OperationError) throw error;
     // The server's message may quote user data, so only its code is reported.
-    throw new OperationError(`the recording was broken off: ${placeOf(error)}`);
+    throw new OperationError(`the recording was interrupted: ${placeOf(error)}`);
   } finally {
     await log.close();
   }
@@ -93,7 +91,7 @@ async function gather(
     }
     if (isLast) return;
   }
-  throw new OperationError('the recording was broken off: the server has put its general log back');
+  throw new OperationError('the recording was interrupted: the server has restored its general log');
 }
 
 /**

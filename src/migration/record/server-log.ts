@@ -189,7 +189,7 @@ export class ServerLog {
       // A lost connection has already released the lock.
       await this.connection.query('DO RELEASE_LOCK(?)', [lock]).catch(() => undefined);
       const tooLong = sleepOrThrow(putBackTimeoutMs, patience.signal).then(() => {
-        throw new Error(`no answer for ${putBackTimeoutMs / 1_000} s`);
+        throw new Error(`no response for ${putBackTimeoutMs / 1_000} s`);
       });
       await Promise.race([this.#isBack, tooLong]);
     } catch {
@@ -205,8 +205,8 @@ export class ServerLog {
       await putBackLeftover(this.connection);
     } catch (error) {
       throw new OperationError(
-        `the server's general log could not be put back (${reasonOf(error)}): ` +
-          'record once more, which puts it back first, or SET GLOBAL general_log = OFF by hand',
+        `the server's general log could not be restored (${reasonOf(error)}): ` +
+          'record again, which restores it first, or SET GLOBAL general_log = OFF by hand',
         { cause: error },
       );
     }
@@ -236,10 +236,10 @@ async function takePlace(connection: Connection): Promise<string | undefined> {
   const { got, holder } = row as { got?: unknown; holder?: unknown };
   if (got !== 1)
     throw new UserError(
-      `another recording is at work on this server (connection ${String(holder)}): wait for its end`,
+      `another recording is running on this server (connection ${String(holder)}): wait for it to finish`,
     );
   return (await putBackLeftover(connection))
-    ? 'an earlier recording was broken off together with the server: what it had left there has been put back'
+    ? 'an earlier recording was interrupted when the server stopped: its leftovers have been cleaned up'
     : undefined;
 }
 
@@ -266,7 +266,7 @@ async function requireLogOff(connection: Connection): Promise<void> {
   const [[row = {}]] = await connection.query<RowDataPacket[]>('SELECT @@GLOBAL.general_log AS is_on');
   if ((row as Record<string, unknown>)['is_on'] === 0) return;
   throw new UserError(
-    "the server's general log is on already, and what it has is not to be mixed up: SET GLOBAL general_log = OFF, then record",
+    "the server's general log is already on, and a recording would interfere with it: SET GLOBAL general_log = OFF, then record",
   );
 }
 
@@ -284,5 +284,5 @@ END`,
 function explained(error: unknown): unknown {
   if (!denials.has(errorNumber(error) ?? 0)) return error;
   const grants = neededRights.map((rights) => `GRANT ${rights} TO …;`).join(' ');
-  return new UserError(`recording needs more rights (${reasonOf(error)}): ${grants}`, { cause: error });
+  return new UserError(`recording needs more privileges (${reasonOf(error)}): ${grants}`, { cause: error });
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
+import { isFatal } from '../../database/server-error.ts';
 import { textLiteral } from '../lint/execute-text.ts';
 import type { RecordedStatement } from '../lint/recording.ts';
 import type { SeenStatement } from './collection.ts';
@@ -62,7 +63,7 @@ async function canBePrepared(connection: Connection, statement: string): Promise
     await connection.query('DEALLOCATE PREPARE holdfast_recorded');
     return true;
   } catch (error) {
-    if ((error as { fatal?: unknown }).fatal === true) throw error;
+    if (isFatal(error)) throw error;
     return false;
   }
 }

@@ -123,7 +123,7 @@ export async function performRehearsal(
     return rehearse(stage, steps, { settings, thorough, ...(told ? { told } : {}) });
   });
   if (made) return made;
-  if (thorough) throw new Error('the schema of the shadow changes by itself');
+  if (thorough) throw new Error('the schema of the shadow database changes by itself');
   return await performRehearsal(asked, live, { fromCopy, settings, steps, thorough: true });
 }
 

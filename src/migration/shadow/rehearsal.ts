@@ -4,6 +4,7 @@
  */
 
 import type { Connection } from 'mysql2/promise';
+import { isFatal } from '../../database/server-error.ts';
 import { isPlainSetting } from '../allowed-statement.ts';
 import { altersTable, chosenAlgorithm } from '../altered-table.ts';
 import type { ClockTimes } from '../clock-times.ts';
@@ -14,9 +15,9 @@ import type { MigrationFile, Statement } from '../migration-set.ts';
 import { schemaDifference, type SchemaChange } from '../schema-difference.ts';
 import { sendSetting } from '../send-setting.ts';
 import { mayLeaveTraces } from '../session-traces.ts';
-import type { ShadowServer } from './shadow-server.ts';
 import { commandCounts, RehearsedFiles, type CommandCounts } from './rehearsed-files.ts';
 import { SchemaReader } from './schema-reader.ts';
+import type { ShadowServer } from './shadow-server.ts';
 import { shareFile } from './tablespace.ts';
 
 /** A statement with its file. */
@@ -240,7 +241,7 @@ async function execute(connection: Connection, sql: string, counted: CommandCoun
     await (isPlainSetting(sql) ? sendSetting(connection, sql) : connection.query(sql));
     await connection.query('COMMIT');
   } catch (cause) {
-    if ((cause as { fatal?: unknown }).fatal === true) throw cause;
+    if (isFatal(cause)) throw cause;
     error = reasonOf(cause);
     await connection.query('ROLLBACK');
   }

@@ -80,7 +80,7 @@ export async function bootstrap(
       child.once('error', reject).once('close', resolve);
     });
     signal.throwIfAborted();
-    if (code !== 0) throw new Error(`mariadbd ended with ${code ?? 'a signal'}`);
+    if (code !== 0) throw new Error(`mariadbd exited with ${code ?? 'a signal'}`);
   } finally {
     signal.removeEventListener('abort', kill);
   }

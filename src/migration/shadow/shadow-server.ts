@@ -9,12 +9,12 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdir, mkdtemp, open, readdir, rm, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createConnection, type Connection } from 'mysql2/promise';
-import { OperationError } from '../../base/errors.ts';
+import { OperationError, errorCode } from '../../base/errors.ts';
 import { requireProgram } from '../../base/programs.ts';
 import { sleep, sleepOrThrow } from '../../base/sleep.ts';
+import { isFatal } from '../../database/server-error.ts';
 import { keepAlive } from '../keep-alive.ts';
 import { folderPrefix, sweepFolders } from './leftover-folders.ts';
-import { makeAlike } from './make-alike.ts';
 import type { LiveSettings } from './live-settings.ts';
 import { argumentsOf, bootstrap, socketOf, spawnBound, type ServerCommand } from './shadow-command.ts';
 import { systemTables } from './system-tables.ts';
@@ -63,7 +63,7 @@ const endingMs = 2_000;
 const leastBytes = 16 * 2 ** 20;
 
 function noRoomIn(folder: string): string {
-  return `there is no room in ${folder} for the shadow server, a throwaway mariadbd on which migrations are tried: make 200 MB free there, or name another folder in TMPDIR`;
+  return `there is no room in ${folder} for the shadow server, a throwaway mariadbd on which migrations are tried: free 200 MB there, or name another folder in TMPDIR`;
 }
 
 /**
@@ -125,7 +125,7 @@ class ShadowProcess implements ShadowServer {
       for (;;) {
         signal.throwIfAborted();
         if (failure !== undefined || child.exitCode !== null)
-          throw new Error(`mariadbd ended with ${child.exitCode ?? String(failure)}`);
+          throw new Error(`mariadbd exited with ${child.exitCode ?? String(failure)}`);
         if (await this.#makeDatabase()) return;
         await sleepOrThrow(pollMs, signal);
       }
@@ -144,7 +144,7 @@ class ShadowProcess implements ShadowServer {
       connection.destroy();
       return true;
     } catch (error) {
-      const { code } = error as { code?: unknown };
+      const code = errorCode(error);
       if (code === 'ENOENT' || code === 'ECONNREFUSED') return false;
       throw error;
     }
@@ -241,5 +241,23 @@ async function lastLines(path: string): Promise<string> {
   } catch {
     // Without a log, the error's cause is all there is to report.
     return '';
+  }
+}
+
+/** Copies the live server's plugins and variables. Errors are ignored, since the statements that need them will fail. */
+async function makeAlike(
+  connection: Connection,
+  { libraries = [], differences = {} }: LiveSettings,
+): Promise<void> {
+  for (const library of libraries) await attempt(connection, 'INSTALL SONAME ?', library);
+  for (const [name, value] of Object.entries(differences))
+    await attempt(connection, `SET GLOBAL ${name} = ?`, value);
+}
+
+async function attempt(connection: Connection, sql: string, value: string | number): Promise<void> {
+  try {
+    await connection.query(sql, [value]);
+  } catch (error) {
+    if (isFatal(error)) throw error;
   }
 }

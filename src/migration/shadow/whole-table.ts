@@ -1,6 +1,7 @@
 /** On a shadow, a backfill runs as one chunk with all rows. */
 
 import type { Connection } from 'mysql2/promise';
+import { isFatal } from '../../database/server-error.ts';
 import type { Backfill } from '../migration-set.ts';
 import { quoted } from '../own-tables.ts';
 
@@ -11,6 +12,6 @@ export async function chooseWholeTable(connection: Connection, { table, key }: B
     await connection.query(sql);
   } catch (error) {
     // If the table is missing, the statements will fail too and report it.
-    if ((error as { fatal?: unknown }).fatal === true) throw error;
+    if (isFatal(error)) throw error;
   }
 }

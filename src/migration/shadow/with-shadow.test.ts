@@ -4,6 +4,6 @@ import { explainLoss } from './with-shadow.ts';
 
 test('a lost shadow is told by how it ended, with what to do', () => {
   assert.match(explainLoss('SIGKILL', 'read ECONNRESET'), /shadow server.*killed.*memory.*try again/);
-  assert.match(explainLoss('exit code 1: no space', 'x'), /ended.*\(exit code 1: no space\): try again/);
+  assert.match(explainLoss('exit code 1: no space', 'x'), /exited.*\(exit code 1: no space\): try again/);
   assert.match(explainLoss(undefined, 'packet too large'), /closed the connection \(packet too large\)/);
 });

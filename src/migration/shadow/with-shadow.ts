@@ -4,8 +4,8 @@
  */
 
 import { OperationError } from '../../base/errors.ts';
+import { isFatal } from '../../database/server-error.ts';
 import { reasonOf } from '../connect.ts';
-import { isFatal } from '../statement-error.ts';
 import { startShadow, type ShadowOptions, type ShadowServer } from './shadow-server.ts';
 
 /** Aborting the signal kills the shadow and whatever runs on it. */
@@ -40,6 +40,6 @@ const shadowName = 'the shadow server, a throwaway mariadbd on which migrations 
 export function explainLoss(ending: string | undefined, reason: string): string {
   if (ending === undefined) return `${shadowName} closed the connection (${reason}): try again`;
   if (ending === 'SIGKILL')
-    return `${shadowName} was killed, mostly for want of memory: leave it 200 MB, then try again`;
-  return `${shadowName} ended in the middle of its work (${ending}): try again`;
+    return `${shadowName} was killed, usually because memory ran out: free 200 MB for it, then try again`;
+  return `${shadowName} exited unexpectedly (${ending}): try again`;
 }

@@ -79,5 +79,5 @@ function placeOf({ step: { file, statement } }: NewProblem): string {
 
 function earlyNote(problem: NewProblem): string {
   const { table, engine } = problem;
-  return `${placeOf(problem)}: ${table} gets InnoDB in place of ${engine}, which Galera refuses; a later statement converts or drops it anyway`;
+  return `${placeOf(problem)}: ${table} gets InnoDB instead of ${engine}, which Galera refuses; a later statement converts or drops it anyway`;
 }

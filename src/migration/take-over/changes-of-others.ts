@@ -27,7 +27,7 @@ export function changesOfOthers(
     return changed.map(
       ({ object, expected }) =>
         `${file.file}:${statement.line}: statement ${statement.index} ${expected === undefined ? 'drops' : 'changes'} the ${object}, ` +
-        "which a baseline has said not to be this application's: leave it out, or write above the statement " +
+        'which a baseline assigned to another application: remove the statement, or add above it ' +
         `-- holdfast: allow ${rule} REASON`,
     );
   });

@@ -87,23 +87,23 @@ export async function baselineDatabase(options: BaselineOptions): Promise<TakenO
 function differenceNote({ differences }: SchemaLook): string[] {
   if (differences.length === 0) return [];
   const names = differences.map(({ object }) => object).join(', ');
-  return [`not what these files lead to: ${names}; holdfast migrate verify shows where`];
+  return [`these objects differ from what the files produce: ${names}; holdfast migrate verify shows where`];
 }
 
 function differenceText(version: string, { differences, fitting }: SchemaLook): string {
   const expected =
     version === 'none'
-      ? 'the files themselves make or change what is there'
-      : `the schema is not what the files up to ${version} lead to`;
+      ? 'the files themselves create or change existing objects'
+      : `the schema differs from what the files up to ${version} produce`;
   const lines = describeDifference(differences).map((line) => `    ${line}`);
   const hint =
     fitting === undefined
       ? 'Name the version that the database has'
-      : `It is what the files up to ${fitting} lead to: holdfast migrate baseline ${fitting}`;
+      : `It matches the files up to ${fitting}: holdfast migrate baseline ${fitting}`;
   return [
     `${expected} (- expected, + found):`,
     ...lines,
-    `    ${hint}. With --despite-differences it is taken as it is`,
+    `    ${hint}. With --despite-differences it is adopted as it is`,
   ].join('\n');
 }
 

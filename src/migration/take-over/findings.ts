@@ -40,9 +40,9 @@ export interface Findings {
 export function missingFile(version: string, { files, folder }: MigrationSet, tool: string): string {
   const last = files.findLast(({ kind }) => kind === 'versioned')?.version;
   if (last === undefined || compareVersions(version, last) > 0) {
-    return `${tool} has version ${version}, later than every file in ${folder}: take over with the files that the database has`;
+    return `${tool} has version ${version}, later than every file in ${folder}: adopt it with the files that were applied to it`;
   }
-  return `${tool} has version ${version}, but ${folder} has no file of it: put it back`;
+  return `${tool} has version ${version}, but ${folder} has no file for it: put it back`;
 }
 
 /** Returns a message for each unapplied file below the latest applied version. */

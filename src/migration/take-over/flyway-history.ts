@@ -49,8 +49,8 @@ export function flywayFiles(rows: readonly FlywayRow[], source: TakeOverSource):
 
 function failedRow({ script }: FlywayRow): string {
   return (
-    `Flyway has failed at ${script}: find out what of it is in the database, complete or undo it, ` +
-    'run "flyway repair", and take over again'
+    `Flyway has failed at ${script}: find out how much of it was applied, complete or undo it, ` +
+    'run "flyway repair", and run take-over again'
   );
 }
 
@@ -97,7 +97,9 @@ function take(file: MigrationFile, row: FlywayRow, { source, files, problems }: 
     files.push(taken(file, row));
     return;
   }
-  problems.push(`${file.file} is not as Flyway has applied it (its checksum differs): put it back as it was`);
+  problems.push(
+    `${file.file} has changed since Flyway applied it (its checksum differs): put it back as it was`,
+  );
 }
 
 /** A repeatable file that has changed is left out, so that it runs again, as it would with Flyway. */

@@ -92,7 +92,7 @@ function isNothing(decision: ReturnType<typeof takeOver>): boolean {
 
 function historyText(database: string, table: string, tool: string): string {
   return [
-    `${database}.${table} says that ${tool} has migrated this database so far: holdfast migrate take-over counts as applied what it has applied`,
+    `${database}.${table} says that ${tool} has migrated this database so far: holdfast migrate take-over adopts its history`,
     'or name the version up to which the files are applied: holdfast migrate baseline VERSION DIR --reason WHY',
     "if that was another application's: holdfast migrate baseline none DIR --reason WHY leaves it alone, and every file is run",
   ].join('\n    ');
@@ -105,8 +105,8 @@ export function strangeText(database: string, objects: readonly string[]): strin
   const named = objects.slice(0, mostNamed).join(', ');
   const rest = objects.length > mostNamed ? ` and ${objects.length - mostNamed} more` : '';
   return [
-    `${database} has what no migration has made: ${named}${rest}. The files might change or drop it, so none is run`,
-    'if the first files lead to it, say up to which version: holdfast migrate baseline VERSION DIR --reason WHY',
-    "if it isn't this application's: holdfast migrate baseline none DIR --reason WHY leaves it alone, and every file is run",
+    `${database} has objects that no migration created: ${named}${rest}. The files might change or drop them, so none is run`,
+    'if the first files produce them, name the last such version: holdfast migrate baseline VERSION DIR --reason WHY',
+    'if they belong to another application: holdfast migrate baseline none DIR --reason WHY leaves them alone, and every file is run',
   ].join('\n    ');
 }

@@ -87,7 +87,7 @@ async function rehearsed(
 ): Promise<readonly Rehearsed[] | string> {
   const unclear = steps.slice(0, count).find(({ file }) => file.unclear !== undefined)?.file.unclear;
   if (unclear !== undefined) return unclear;
-  if (shadow === undefined) return 'there is no shadow';
+  if (shadow === undefined) return 'there is no shadow database';
   try {
     const session = await readSession(connection);
     const question = { shadow, connection, database, session, applied: steps, signal };
@@ -108,7 +108,7 @@ function unknown(live: Schema, all: readonly string[], reason: string): SchemaLo
   return {
     differences: [],
     others: others.filter((object) => object !== 'database'),
-    notes: [`whether the schema is what the files lead to could not be found out: ${reason}`],
+    notes: [`the schema could not be compared with the files: ${reason}`],
   };
 }
 

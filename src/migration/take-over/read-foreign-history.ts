@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { UserError } from '../../base/errors.ts';
 import type { MigrationSet } from '../migration-set.ts';
+import { quoted } from '../own-tables.ts';
 import { flywayChecksum } from './flyway-checksum.ts';
 import { foreignTables, type FlywayRow, type ForeignHistory, type ForeignTool } from './foreign-history.ts';
 import { toolOf } from './history-layout.ts';
@@ -36,9 +37,9 @@ export async function readForeignHistory(
   }
   const tool = toolOf(await columnsOf(connection, database, name));
   if (tool === undefined) {
-    throw new UserError(`${database}.${name} is a table neither of Flyway, golang-migrate nor dbmate`);
+    throw new UserError(`${database}.${name} is not a history table of Flyway, golang-migrate or dbmate`);
   }
-  return readers[tool](connection, { name, sql: `${quote(database)}.${quote(name)}` });
+  return readers[tool](connection, { name, sql: `${quoted(database)}.${quoted(name)}` });
 }
 
 /** Returns the tables in `database` that have the name and columns of another tool's history. */
@@ -55,10 +56,6 @@ async function columnsOf(connection: Connection, database: string, table: string
     [database, table],
   );
   return new Set(rows.map((row) => String(row['name']).toLowerCase()));
-}
-
-function quote(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
 }
 
 interface Table {

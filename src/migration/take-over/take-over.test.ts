@@ -71,14 +71,14 @@ test('a changed file, a missing one, a hole and a failed row are problems', () =
   const [changed, way] = problems(takeOver(history({ script: 'V1__a.sql', checksum: 1 }), sourceOf()));
   assert.equal(
     changed,
-    'V1__a.sql is not as Flyway has applied it (its checksum differs): put it back as it was',
+    'V1__a.sql has changed since Flyway applied it (its checksum differs): put it back as it was',
   );
   assert.match(way ?? '', /^where that is not possible, .* migrate baseline VERSION/);
   const { 'V1__a.sql': first = '', 'V2__c.sql': last = '' } = contents;
   const hole = { 'V1__a.sql': first, 'V2__c.sql': last };
   assert.deepEqual(
     problems(takeOver(history({ script: 'V1__a.sql' }, { script: 'V1.1__b.sql' }), sourceOf(hole))),
-    ['Flyway has version 1.1, but migrations has no file of it: put it back', way],
+    ['Flyway has version 1.1, but migrations has no file for it: put it back', way],
   );
   assert.deepEqual(
     problems(takeOver(history({ script: 'V1__a.sql' }, { script: 'V2__c.sql' }), sourceOf())),
@@ -150,7 +150,7 @@ test('dbmate tells every version', () => {
     takeOver({ tool: 'dbmate', table: 'schema_migrations', versions: list }, files);
   assert.deepEqual(versions(of('2', '01')), ['1', '2']);
   assert.match(problems(of('1', '3')).join(), /2_b\.sql has not been applied by dbmate/);
-  assert.match(problems(of('x')).join(), /"x" in schema_migrations is no version/);
+  assert.match(problems(of('x')).join(), /"x" in schema_migrations is not the version/);
 });
 
 test('a baseline takes the versioned files up to its version, and needs a reason', () => {
@@ -159,8 +159,8 @@ test('a baseline takes the versioned files up to its version, and needs a reason
   const result = of('1_1');
   assert.deepEqual(versions(result), ['1', '1.1']);
   assert.ok(result.kind === 'taken' && result.reason === 'baseline 1.1: restored from the dump of May');
-  assert.match(problems(of('1.5')).join(), /no file of version 1\.5/);
-  assert.match(problems(of('last')).join(), /is no version/);
+  assert.match(problems(of('1.5')).join(), /no file for version 1\.5/);
+  assert.match(problems(of('last')).join(), /is not a version/);
   assert.match(problems(of('1', ' ')).join(), /needs a reason/);
 });
 

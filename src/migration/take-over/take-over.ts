@@ -31,7 +31,7 @@ export type TakeOver =
 export function takeOver(history: ForeignHistory, source: TakeOverSource): TakeOver {
   const { journaled, counted } = source;
   if (journaled.some((version) => counted?.get(version) !== 'baseline'))
-    return refuse('Holdfast migrates this database already: there is nothing to take over');
+    return refuse('Holdfast migrates this database already: there is nothing to adopt');
   const { problems, ...found } = findingsOf(history, source);
   const refused = problems.length > 0 ? [...problems, otherWay] : [];
   return conclude(
@@ -74,7 +74,7 @@ export function baseline(
   const { set } = source;
   if (reason.trim() === '') return refuse('a baseline needs a reason: it is kept in the journal');
   if (version !== noVersion && !/^\d+(?:[._]\d+)*$/.test(version))
-    return refuse(`"${version}" is no version: write it as 12 or 1.2, or ${noVersion}`);
+    return refuse(`"${version}" is not a version: write it as 12 or 1.2, or ${noVersion}`);
   const last = version === noVersion ? noVersion : canonical(version);
   const own = source.journaled.filter((version) => source.counted?.has(version) !== true);
   const latest = latestOf(source.journaled);
@@ -83,7 +83,7 @@ export function baseline(
   const findings = isKnown
     ? { files: last === noVersion ? [] : upTo(set, last), notes: [], problems: [] }
     : noFiles(
-        `there is no file of version ${last} in ${set.folder}: name the last one that the database has`,
+        `there is no file for version ${last} in ${set.folder}: name the last one that the database has`,
       );
   return conclude(
     { ...findings, files: findings.files.filter(({ file }) => !own.includes(file.version)) },
@@ -102,8 +102,8 @@ function latestOf(versions: readonly string[]): string {
 
 function begunText(latest: string): string {
   return (
-    'Holdfast migrates this database already, and what it has run is not taken back: ' +
-    `it is at version ${latest}, and only for that a baseline can be said`
+    'Holdfast migrates this database already, and what it has run cannot be withdrawn: ' +
+    `it is at version ${latest}, and a baseline is possible only for that version`
   );
 }
 
@@ -129,7 +129,7 @@ function upTo({ files }: MigrationSet, version: string): TakenFile[] {
 }
 
 const unchecked = (tool: string): string =>
-  `${tool} keeps no checksums: that the files are as they were applied could not be checked`;
+  `${tool} keeps no checksums: the files could not be checked for changes since they were applied`;
 
 type GolangHistory = Extract<ForeignHistory, { tool: 'golang-migrate' }>;
 
@@ -138,8 +138,8 @@ function golangFiles({ version, dirty, table }: GolangHistory, set: MigrationSet
     return { files: [], notes: [`${table} is empty: nothing was applied`], problems: [] };
   if (dirty) {
     return noFiles(
-      `${table} says that version ${version} is dirty: find out what of it is in the database, complete or undo it, ` +
-        'run "migrate force VERSION" with the version that it has then, and take over again',
+      `${table} says that version ${version} is dirty: find out how much of it was applied, complete or undo it, ` +
+        'run "migrate force VERSION" with the version that it has then, and run take-over again',
     );
   }
   if (!set.files.some((file) => file.version === version)) return noFiles(missingFile(version, set, table));
@@ -151,7 +151,7 @@ function dbmateFiles(versions: readonly string[], set: MigrationSet): Findings {
   const known = new Map(set.files.map((file) => [file.version, file]));
   const strange = versions.filter((version) => !/^\d+$/.test(version));
   const problems = [
-    ...strange.map((version) => `${foreignRow(version)} is no version of a dbmate file`),
+    ...strange.map((version) => `${foreignRow(version)} is not the version of a dbmate file`),
     ...[...applied]
       .filter((version) => !known.has(version))
       .map((version) => missingFile(version, set, 'dbmate')),
