@@ -31,7 +31,7 @@ const answerMs = 5_000;
 /** @throws OperationError that names what is still missing after `timeoutMs` */
 export async function waitUntil({ look, timeoutMs, signal, waiting }: Wait): Promise<void> {
   const startedAt = performance.now();
-  let said: { missing: string; at: number } | undefined;
+  let reported: { missing: string; at: number } | undefined;
   for (;;) {
     signal.throwIfAborted();
     const missing = await look(signal);
@@ -41,9 +41,9 @@ export async function waitUntil({ look, timeoutMs, signal, waiting }: Wait): Pro
     if (now - startedAt >= timeoutMs) {
       throw new OperationError(`gave up after ${Math.round(timeoutMs / 1000)} s: ${missing}`);
     }
-    if (said?.missing !== missing || now - said.at >= reportMs) {
+    if (reported?.missing !== missing || now - reported.at >= reportMs) {
       waiting(missing, now - startedAt);
-      said = { missing, at: now };
+      reported = { missing, at: now };
     }
     const rest = startedAt + timeoutMs - now;
     await sleepOrThrow(Math.min(intervalMs, rest), signal);

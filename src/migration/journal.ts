@@ -60,7 +60,7 @@ const mostAttempts = 10;
 export class Journal {
   readonly #place: JournalPlace;
   /** An applied schema change that is not recorded as applied yet. */
-  #untold: RowKey | undefined;
+  #deferred: RowKey | undefined;
   /** The statement whose row was begun together with the end of the previous one. */
   #begun: Statement | undefined;
   /** The DML statement whose open transaction has written its row but not yet renewed the lease. */
@@ -129,7 +129,7 @@ export class Journal {
    */
   async openChange(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
     const running = this.#running(key, expectation, { lease, began: true });
-    await this.#retried(() => this.#make([begin, ...this.#first(lease), running]));
+    await this.#retried(() => this.#write([begin, ...this.#first(lease), running]));
   }
 
   /**
@@ -138,7 +138,7 @@ export class Journal {
    */
   async openData(key: RowKey, expectation: Expectation, lease: HeldLease): Promise<void> {
     const running = this.#running(key, expectation, { lease, began: true });
-    await this.#retried(() => this.#make([begin, running]));
+    await this.#retried(() => this.#write([begin, running]));
     this.#open = key.statement;
   }
 
@@ -147,7 +147,7 @@ export class Journal {
    * @throws LeaseLost
    */
   async beginning(key: RowKey, lease: HeldLease): Promise<void> {
-    await this.#make([begin, beganWrite(this.#place.table, key, lease)]);
+    await this.#write([begin, beganWrite(this.#place.table, key, lease)]);
   }
 
   /**
@@ -155,7 +155,7 @@ export class Journal {
    * @throws LeaseLost
    */
   async applied(key: RowKey, lease: HeldLease): Promise<void> {
-    await this.#make([this.#applied(key, lease)]);
+    await this.#write([this.#applied(key, lease)]);
   }
 
   /**
@@ -165,8 +165,8 @@ export class Journal {
   async finish(key: RowKey, lease: HeldLease, next?: RowKey & { expected: Expectation }): Promise<void> {
     const begun = next ? [this.#running(next, next.expected, { lease, began: false })] : [];
     const first = this.#open === key.statement ? this.#first(lease) : [];
-    await this.#make([...first, this.#applied(key, lease), ...begun, commit]);
-    this.#untold = undefined;
+    await this.#write([...first, this.#applied(key, lease), ...begun, commit]);
+    this.#deferred = undefined;
     this.#open = undefined;
     this.#begun = next?.statement;
   }
@@ -176,23 +176,23 @@ export class Journal {
    * @throws LeaseLost
    */
   async finishChunk(key: RowKey, progress: ChunkProgress, lease: HeldLease): Promise<void> {
-    await this.#make([chunksWrite(this.#place.table, key, lease, JSON.stringify(progress)), commit]);
+    await this.#write([chunksWrite(this.#place.table, key, lease, JSON.stringify(progress)), commit]);
   }
 
   /**
    * Defers recording a schema change as applied until the next commit, because its fingerprints already prove it. Its
    * implicit commit has written any earlier deferred record.
    */
-  tellLater(key: RowKey): void {
-    this.#untold = { file: key.file, statement: key.statement };
+  deferApplied(key: RowKey): void {
+    this.#deferred = { file: key.file, statement: key.statement };
   }
 
   /**
    * Writes the deferred record, if there is one.
    * @throws LeaseLost
    */
-  async tell(lease: HeldLease): Promise<void> {
-    if (this.#untold) await this.#commitWrites(lease, []);
+  async flush(lease: HeldLease): Promise<void> {
+    if (this.#deferred) await this.#commitWrites(lease, []);
   }
 
   /**
@@ -210,7 +210,7 @@ export class Journal {
       const { state, epoch } = await readStanding(this.#place, key);
       const isRunning = state === 'running' && epoch === lease.epoch;
       const running = isRunning ? [] : [this.#running(key, expected, { lease, began: false })];
-      await this.#make([...running, failedWrite(this.#place.table, key, lease, message)]);
+      await this.#write([...running, failedWrite(this.#place.table, key, lease, message)]);
     });
   }
 
@@ -250,24 +250,24 @@ export class Journal {
    */
   async #withLease<Result>(lease: HeldLease, work: () => Promise<Result>): Promise<Result> {
     const result = await this.#retried(async () => {
-      await this.#make([begin, ...this.#first(lease)]);
+      await this.#write([begin, ...this.#first(lease)]);
       const done = await work();
-      await this.#make([commit]);
+      await this.#write([commit]);
       return done;
     });
-    this.#untold = undefined;
+    this.#deferred = undefined;
     return result;
   }
 
   /** Like `#withLease`, but for `writes` and in one round trip. */
   async #commitWrites(lease: HeldLease, writes: readonly Write[]): Promise<void> {
-    await this.#retried(() => this.#make([begin, ...this.#first(lease), ...writes, commit]));
-    this.#untold = undefined;
+    await this.#retried(() => this.#write([begin, ...this.#first(lease), ...writes, commit]));
+    this.#deferred = undefined;
   }
 
   /** Returns the writes that every journal transaction starts with. */
   #first(lease: HeldLease): Write[] {
-    return [lease.renewal(), ...(this.#untold ? [this.#applied(this.#untold, lease)] : [])];
+    return [lease.renewal(), ...(this.#deferred ? [this.#applied(this.#deferred, lease)] : [])];
   }
 
   async #retried<Result>(work: () => Promise<Result>): Promise<Result> {
@@ -289,7 +289,7 @@ export class Journal {
     return appliedWrite(this.#place.table, key, lease);
   }
 
-  async #make(writes: readonly Write[]): Promise<void> {
+  async #write(writes: readonly Write[]): Promise<void> {
     await writeAtOnce(this.#place.connection, writes);
   }
 }

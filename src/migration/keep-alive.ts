@@ -10,14 +10,14 @@ const pingMs = 3_000;
 
 /** Pings the server periodically until the connection closes. */
 export function keepAlive(connection: Connection): void {
-  let isAsked = false;
+  let isPending = false;
   const timer = setInterval(() => {
     // A ping queues behind a running statement, so only one is sent at a time.
-    if (isAsked) return;
-    isAsked = true;
+    if (isPending) return;
+    isPending = true;
     connection.ping().then(
       () => {
-        isAsked = false;
+        isPending = false;
       },
       () => {
         clearInterval(timer);

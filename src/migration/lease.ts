@@ -139,15 +139,15 @@ export async function takeLease(connection: Connection, request: LeaseRequest): 
   const server = await serverName(connection);
   const giveUpAt = performance.now() + request.waitMs;
   const silence = new Silence(request.lifeMs ?? leaseLifeMs);
-  let told: string | undefined;
+  let reported: string | undefined;
   for (;;) {
     const row = await requireRow(connection, database);
     const isFree = row.holder === undefined || row.server === server;
-    const isSilent = silence.hear(row);
+    const isSilent = silence.hasExpired(row);
     const mayTake = isFree || (isSilent && !(await seesMigration(connection)));
     if (mayTake && (await swap(connection, database, row, server)))
       return new HeldLease(database, row.epoch + 1, await ServerClock.read(connection));
-    told = tell(request, row, told);
+    reported = tell(request, row, reported);
     if (performance.now() > giveUpAt) throw tooLong(row, database);
     await sleepOrThrow(retryMs, signal);
   }
@@ -157,8 +157,12 @@ export async function takeLease(connection: Connection, request: LeaseRequest): 
  * Reports the holder if it has changed.
  * @returns the name of the last reported holder
  */
-function tell({ waiting }: LeaseRequest, { holder }: LeaseRow, told: string | undefined): string | undefined {
-  if (holder && holder.name !== told) waiting(holder);
+function tell(
+  { waiting }: LeaseRequest,
+  { holder }: LeaseRow,
+  reported: string | undefined,
+): string | undefined {
+  if (holder && holder.name !== reported) waiting(holder);
   return holder?.name;
 }
 
@@ -171,7 +175,7 @@ function tooLong({ holder }: LeaseRow, database: string): OperationError {
 /** Measures on the local clock how long a holder has sent no heartbeat. */
 class Silence {
   readonly #lifeMs: number;
-  #heard: LeaseRow | undefined;
+  #last: LeaseRow | undefined;
   #since = 0;
 
   constructor(lifeMs: number) {
@@ -182,10 +186,10 @@ class Silence {
    * Takes the current row.
    * @returns whether the lease has expired
    */
-  hear(row: LeaseRow): boolean {
+  hasExpired(row: LeaseRow): boolean {
     const now = performance.now();
-    if (this.#heard?.epoch !== row.epoch || this.#heard.beats !== row.beats) this.#since = now;
-    this.#heard = row;
+    if (this.#last?.epoch !== row.epoch || this.#last.beats !== row.beats) this.#since = now;
+    this.#last = row;
     return now - this.#since > this.#lifeMs;
   }
 }

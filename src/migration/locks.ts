@@ -32,9 +32,9 @@ export interface Locks extends AsyncDisposable {
  * Takes GET_LOCK.
  * @throws OperationError if another migrator holds it for too long
  */
-export async function holdLocks(target: Target, wishes: LockWishes): Promise<Locks> {
+export async function holdLocks(target: Target, options: LockWishes): Promise<Locks> {
   const { connection, database } = target;
-  const { url, signal, progress, waitMs, leaseLifeMs } = wishes;
+  const { url, signal, progress, waitMs, leaseLifeMs } = options;
   const isCluster = await readOwnWrites(target);
   await takeLock(connection, {
     database,

@@ -150,7 +150,7 @@ async function finish(
 ): Promise<void> {
   ownCommits.ran(task.statement.sql, task.expected);
   if (transaction === 'committed' && isEvident(task.expected)) {
-    journal.tellLater(task);
+    journal.deferApplied(task);
     return;
   }
   const { file, next } = task;

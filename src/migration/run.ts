@@ -99,13 +99,13 @@ interface Done {
   readonly later: readonly MigrationFile[];
 }
 
-async function migrate(target: Target, asked: RunOptions): Promise<Done> {
+async function migrate(target: Target, requested: RunOptions): Promise<Done> {
   const { connection, database } = target;
-  await using beside = new ConnectionBeside(asked.url);
+  await using beside = new ConnectionBeside(requested.url);
   const session = await CleanSession.begin(target, beside);
   const site: Site = { connection, database, journal: new Journal(connection, database) };
-  await using locks = await holdLocks(target, lockWishes(asked));
-  const options = { ...asked, set: await setForDatabase(site, asked.set) };
+  await using locks = await holdLocks(target, lockWishes(requested));
+  const options = { ...requested, set: await setForDatabase(site, requested.set) };
   const { now: pending, later } = await requireFitting(site, options);
   if (pending.length === 0) return { applied: [], later };
   requireClearText(pending, session.settings);
@@ -202,7 +202,7 @@ async function runFiles(
       applied.push(await runFile(work, file, expected));
       isClean = !leavesTraces(file, expected);
     }
-    await work.journal.tell(work.lease);
+    await work.journal.flush(work.lease);
     return applied;
   } catch (error) {
     await tellRest(work);
@@ -215,7 +215,7 @@ async function tellRest({ connection, journal, lease }: Workplace): Promise<void
   try {
     // A statement that was never sent may have left its transaction open.
     await connection.query('ROLLBACK');
-    await journal.tell(lease);
+    await journal.flush(lease);
   } catch {
     // The connection or the lease is lost.
   }

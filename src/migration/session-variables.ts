@@ -28,9 +28,9 @@ type Lost = Map<string, number>;
 /** Tracks the variables that a file's statements set. */
 export class SessionVariables {
   /** User variables, as lower-case `@name`. */
-  readonly #ofUsers: Lost = new Map();
+  readonly #lostUser: Lost = new Map();
   /** System variables, in upper case. */
-  readonly #ofServer: Lost = new Map();
+  readonly #lostSystem: Lost = new Map();
 
   /**
    * Call it for every statement that has run.
@@ -51,12 +51,12 @@ export class SessionVariables {
 
   /** Returns whether all variables in the text can be restored. */
   knows(sql: string): boolean {
-    return !namesIn(sql).some((name) => this.#ofUsers.has(name));
+    return !namesIn(sql).some((name) => this.#lostUser.has(name));
   }
 
   /** Returns the index of the first statement that set a lost variable which this statement uses. */
   lostSince({ sql }: Statement): number | undefined {
-    if (this.#ofUsers.size + this.#ofServer.size === 0) return undefined;
+    if (this.#lostUser.size + this.#lostSystem.size === 0) return undefined;
     const since = setsSession(sql)
       ? settingsOf(sql).flatMap(({ value }) => value.flatMap(({ text }) => this.#since(text) ?? []))
       : this.#usedBy(sql);
@@ -67,9 +67,9 @@ export class SessionVariables {
   #usedBy(sql: string): number[] {
     const runsOthers = ['BEGIN', 'CALL', 'EXECUTE'].includes(leadingWords(sql, 1)[0] ?? '');
     const ofUsers = runsOthers
-      ? firstOf(this.#ofUsers)
+      ? firstOf(this.#lostUser)
       : namesIn(sql.replaceAll(selectedInto, '')).flatMap((name) => this.#since(name) ?? []);
-    return [...firstOf(this.#ofServer), ...ofUsers];
+    return [...firstOf(this.#lostSystem), ...ofUsers];
   }
 
   #since(name: string): number | undefined {
@@ -77,7 +77,7 @@ export class SessionVariables {
   }
 
   #lostOf(name: string): Lost {
-    return name.startsWith('@') ? this.#ofUsers : this.#ofServer;
+    return name.startsWith('@') ? this.#lostUser : this.#lostSystem;
   }
 
   #mark(name: string, isSame: boolean, index: number): void {

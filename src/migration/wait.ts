@@ -63,7 +63,7 @@ export function waitVerdict(status: MigrationStatus): WaitVerdict {
 export async function waitForMigrations(input: MigrationWait): Promise<void> {
   const { url, set, throughFailures = false, waiting, ...wait } = input;
   let seenFailing: string | undefined;
-  const look = async (signal: AbortSignal): Promise<string | undefined> => {
+  const poll = async (signal: AbortSignal): Promise<string | undefined> => {
     const verdict = await askOnce({ url, set, signal });
     if (verdict.kind !== 'failed') seenFailing = undefined;
     switch (verdict.kind) {
@@ -82,7 +82,7 @@ export async function waitForMigrations(input: MigrationWait): Promise<void> {
         return failureWords(verdict.problem);
     }
   };
-  await waitUntil({ ...wait, look, waiting: tellingFailuresOnce(waiting) });
+  await waitUntil({ ...wait, look: poll, waiting: tellingFailuresOnce(waiting) });
 }
 
 const FAILURE = 'a migration failed: ';
@@ -93,10 +93,10 @@ function failureWords(problem: string): string {
 
 /** Reports each failure only once, because its message is long and it may last for hours. */
 function tellingFailuresOnce(waiting: ReportWait): ReportWait {
-  let told: string | undefined;
+  let reported: string | undefined;
   return (missing, waitedMs) => {
-    if (missing === told) return;
-    told = missing.startsWith(FAILURE) ? missing : undefined;
+    if (missing === reported) return;
+    reported = missing.startsWith(FAILURE) ? missing : undefined;
     waiting(missing, waitedMs);
   };
 }

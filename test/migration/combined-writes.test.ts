@@ -111,7 +111,7 @@ test('the journal costs a schema change one round trip, and a change of data thr
   const known = { before: 'a', after: 'b', isSingle: true };
   const ofChange = await questions(() => journal.openChange(change, known, lease));
   await connection.query(change.statement.sql);
-  journal.tellLater(change);
+  journal.deferApplied(change);
   const ofData = await questions(async () => {
     await journal.starting(data, { before: 'b', after: 'b', isSingle: false }, lease);
     await journal.beginning(data, lease);
@@ -153,7 +153,7 @@ test('a change of data with its row costs two round trips, and is committed with
   const { journal, lease, data, change } = await stage();
   await journal.openChange(change, { before: 'a', after: 'b', isSingle: true }, lease);
   await connection.query(change.statement.sql);
-  journal.tellLater(change);
+  journal.deferApplied(change);
   const opening = await questions(() => journal.openData(data, dataOnly, lease));
   await connection.query(insertion);
   assert.deepEqual(await committedRows(), [[2, 'running', 1]]);
@@ -195,7 +195,7 @@ test('a failed change of data with its row leaves a row that says so, and the ne
   const { journal, lease, data, change } = await stage();
   await journal.openChange(change, { before: 'a', after: 'b', isSingle: true }, lease);
   await connection.query(change.statement.sql);
-  journal.tellLater(change);
+  journal.deferApplied(change);
   await journal.openData(data, dataOnly, lease);
   await connection.query('ROLLBACK');
   await journal.failed(data, { expected: dataOnly, message: 'no' }, lease);

@@ -64,23 +64,23 @@ const ENDS_TRANSACTION = /^commit\b/i;
 const QUANTILE = 0.75;
 
 export function databaseUse(
-  looks: readonly (readonly Connection[])[],
+  samples: readonly (readonly Connection[])[],
   before: ServerCounters,
   after: ServerCounters,
 ): DatabaseUse {
-  const atWork = looks.flat().filter(({ command }) => command === 'Query' || command === 'Execute');
-  const average = (count: number): number => count / Math.max(1, looks.length);
-  const acknowledging = atWork.filter(({ state }) => WAITS_FOR_REPLICA.test(state));
-  const committing = atWork.filter((one) => !acknowledging.includes(one) && isCommitting(one));
-  const running = atWork.filter((one) => !acknowledging.includes(one) && !isCommitting(one));
+  const running = samples.flat().filter(({ command }) => command === 'Query' || command === 'Execute');
+  const average = (count: number): number => count / Math.max(1, samples.length);
+  const acknowledging = running.filter(({ state }) => WAITS_FOR_REPLICA.test(state));
+  const committing = running.filter((one) => !acknowledging.includes(one) && isCommitting(one));
+  const executing = running.filter((one) => !acknowledging.includes(one) && !isCommitting(one));
   const seconds = Math.max(1, after.at - before.at) / 1000;
   // The counters restart from 0 if the server restarted in between.
   const since = (counter: keyof ServerCounters): number => Math.max(0, after[counter] - before[counter]);
-  const busiest = busiestOf(running);
+  const busiest = busiestOf(executing);
   return {
-    connections: average(looks.flat().length),
-    active: average(atWork.length),
-    held: average(looks.flat().filter((one) => one.inTransaction && !atWork.includes(one)).length),
+    connections: average(samples.flat().length),
+    active: average(running.length),
+    held: average(samples.flat().filter((one) => one.inTransaction && !running.includes(one)).length),
     committing: average(committing.length),
     acknowledging: average(acknowledging.length),
     locked: since('lockWaits') / 1000 / seconds,
@@ -96,8 +96,8 @@ function isCommitting({ state, statement }: Connection): boolean {
   return WAITS_FOR_DISK.test(state) || ENDS_TRANSACTION.test(statement);
 }
 
-function busiestOf(running: readonly Connection[]): BusyStatement | undefined {
-  const byShape = Map.groupBy(running, ({ statement }) => statementShape(statement));
+function busiestOf(executing: readonly Connection[]): BusyStatement | undefined {
+  const byShape = Map.groupBy(executing, ({ statement }) => statementShape(statement));
   const [most] = [...byShape].toSorted(([, a], [, b]) => b.length - a.length);
   if (most === undefined) return undefined;
   const times = most[1].map(({ time }) => time).toSorted((a, b) => a - b);

@@ -60,7 +60,7 @@ export class DatabaseWatch {
   async until(over: Promise<unknown>): Promise<DatabaseUse | undefined> {
     const end = new AbortController();
     const ended = over.finally(() => end.abort());
-    const [before, looks] = await Promise.all([this.#counters(), this.#look(end.signal), ended]);
+    const [before, looks] = await Promise.all([this.#counters(), this.#sample(end.signal), ended]);
     const after = await this.#counters();
     // An account without the PROCESS privilege gets only the counters, which would look like an idle server.
     return before && after && looks.length > 0 ? databaseUse(looks, before, after) : undefined;
@@ -70,19 +70,19 @@ export class DatabaseWatch {
     await leaveDatabase(await this.#sql?.catch(() => undefined));
   }
 
-  async #look(end: AbortSignal): Promise<Connection[][]> {
-    const looks: Connection[][] = [];
+  async #sample(end: AbortSignal): Promise<Connection[][]> {
+    const samples: Connection[][] = [];
     const [only, values] =
       this.#accounts === undefined ? ['', []] : [OF_ACCOUNTS, [this.#accounts, migratorUser]];
     while (!end.aborted) {
       const rows = await this.#query<SeenConnection>(`${LOOK}${only}`, values);
       if (rows !== undefined)
-        looks.push(
+        samples.push(
           rows.map((row) => ({ ...row, time: Number(row.time), inTransaction: row.inTransaction === 1 })),
         );
-      await sleep(LOOK_PAUSES[looks.length % LOOK_PAUSES.length] ?? 0, end);
+      await sleep(LOOK_PAUSES[samples.length % LOOK_PAUSES.length] ?? 0, end);
     }
-    return looks;
+    return samples;
   }
 
   async #counters(): Promise<ServerCounters | undefined> {

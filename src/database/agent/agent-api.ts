@@ -54,9 +54,9 @@ export function agentApi(
     // Long polling: a proxy that already has this member marked down gets its response when the member is promoted, so
     // it can poll far less often.
     if (c.req.header('x-haproxy-server-state')?.startsWith('DOWN') === true) await member?.untilPrimary();
-    const belongsHere = member?.takesWrites === true;
-    member?.proxies.tell(remoteAddress(c), belongsHere);
-    if (belongsHere) return c.text('primary');
+    const isPrimary = member?.acceptsWrites === true;
+    member?.proxies.recordCheck(remoteAddress(c), isPrimary);
+    if (isPrimary) return c.text('primary');
     return c.text('no', 503);
   });
   api.get('/replica', async (c) => {
@@ -67,10 +67,12 @@ export function agentApi(
     return applies === true && behind <= most ? c.text('replica') : c.text('behind', 404);
   });
   api.get('/member', async (c) => {
-    const told = await agent.member?.state();
-    if (told === undefined) return c.json({});
+    const memberState = await agent.member?.state();
+    if (memberState === undefined) return c.json({});
     return c.json(
-      hasCertificate(c) ? told : { ...told, problem: told.problem && withoutServerText(told.problem) },
+      hasCertificate(c)
+        ? memberState
+        : { ...memberState, problem: memberState.problem && withoutServerText(memberState.problem) },
     );
   });
   api.get('/logged', async (c) => {

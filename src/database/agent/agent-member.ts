@@ -60,7 +60,7 @@ export interface AgentMemberParts {
 export class AgentMember {
   readonly proxies = new LedProxies(clock);
   readonly logins: MemberLogins;
-  readonly #parts: AgentMemberParts;
+  readonly #deps: AgentMemberParts;
   readonly #members: KnownMembers;
   readonly #server: AgentServer;
   readonly #unshared: UnsharedFiles;
@@ -73,9 +73,9 @@ export class AgentMember {
   #keeper: LeaseKeeper;
   #start: Start | undefined;
 
-  constructor(parts: AgentMemberParts) {
-    const { membership, meeting, child, supervisor, settings, log, signal } = parts;
-    this.#parts = parts;
+  constructor(deps: AgentMemberParts) {
+    const { membership, meeting, child, supervisor, settings, log, signal } = deps;
+    this.#deps = deps;
     this.#members = new KnownMembers(membership.members, {
       meeting,
       stretch: (ms) => this.#keeper.stretch(ms),
@@ -100,7 +100,7 @@ export class AgentMember {
       admin: async () => this.#accounts.admin,
       certificate: () => this.logins.certificate(),
       onStart: (start) => (this.#start = start),
-      onStarted: (pid, start) => this.#noteIdentity(pid, start),
+      onStarted: (pid, start) => this.#recordIdentity(pid, start),
       onReplace: ({ id }) => this.#unshared.save(id, () => this.#members.logged(id)),
       signal,
     });
@@ -114,10 +114,12 @@ export class AgentMember {
     this.#tables = new TableWatch({
       ...upkeep,
       database: settings.database,
-      isPrimary: () => this.takesWrites,
+      isPrimary: () => this.acceptsWrites,
       others: () =>
         Promise.all(
-          this.#members.all.filter(({ id }) => id !== membership.self).map((one) => this.#members.ask(one)),
+          this.#members.all
+            .filter(({ id }) => id !== membership.self)
+            .map((one) => this.#members.fetchState(one)),
         ),
     });
     this.#topology = membership.topology;
@@ -126,23 +128,23 @@ export class AgentMember {
   }
 
   #newKeeper(): LeaseKeeper {
-    const { membership, meeting } = this.#parts;
+    const { membership, meeting } = this.#deps;
     const [{ self }, { store }, topology] = [membership, meeting, this.#topology];
     return new LeaseKeeper({ self, store, clock, baseTimeout: membership.failoverTimeout, topology });
   }
 
   #newMember(): Tending {
     this.#galera = undefined;
-    if (this.#topology === 'replication') return this.#replicated();
+    if (this.#topology === 'replication') return this.#replicationMember();
     const [place, provider] = [this.#copyPlace(), requireGalera()];
-    this.#galera = new GaleraServer({ server: this.#server, place, provider, signal: this.#parts.signal });
-    return this.#inCluster(this.#galera);
+    this.#galera = new GaleraServer({ server: this.#server, place, provider, signal: this.#deps.signal });
+    return this.#galeraMember(this.#galera);
   }
 
-  #replicated(): Member {
-    const { membership } = this.#parts;
+  #replicationMember(): Member {
+    const { membership } = this.#deps;
     return new Member({
-      ...this.#about(),
+      ...this.#sharedDeps(),
       node: membership.node,
       writesAlone: membership.writesAlone,
       heartbeat: current(() => this.#accounts.members?.heartbeat ?? this.#accounts.admin),
@@ -150,20 +152,24 @@ export class AgentMember {
       upstream: (member) => this.logins.upstream(member),
       server: this.#server,
       logged: ({ id }) => this.#members.logged(id),
-      inspect: (member) => this.#members.ask(member),
-      ask: async (member) => {
-        const state = await this.#members.ask(member);
+      inspect: (member) => this.#members.fetchState(member),
+      fetchState: async (member) => {
+        const state = await this.#members.fetchState(member);
         return state?.life === undefined ? undefined : state;
       },
     });
   }
 
-  #inCluster(server: GaleraServer): GaleraMember {
-    return new GaleraMember({ ...this.#about(), server, ask: (member) => this.#members.ask(member) });
+  #galeraMember(server: GaleraServer): GaleraMember {
+    return new GaleraMember({
+      ...this.#sharedDeps(),
+      server,
+      fetchState: (member) => this.#members.fetchState(member),
+    });
   }
 
-  #about(): Omit<GaleraMemberParts, 'server' | 'ask'> {
-    const { membership, log } = this.#parts;
+  #sharedDeps(): Omit<GaleraMemberParts, 'server' | 'fetchState'> {
+    const { membership, log } = this.#deps;
     return {
       self: this.#members.of(membership.self),
       others: this.#members.all.filter(({ id }) => id !== membership.self),
@@ -178,7 +184,7 @@ export class AgentMember {
   }
 
   #copyPlace(): CopyPlace {
-    const { settings, searchPath } = this.#parts;
+    const { settings, searchPath } = this.#deps;
     return {
       folder: settings.dataFolder,
       scratch: settings.scratchFolder,
@@ -195,12 +201,12 @@ export class AgentMember {
   }
 
   get #serverId(): number {
-    const { self, members } = this.#parts.membership;
+    const { self, members } = this.#deps.membership;
     return members.findIndex(({ id }) => id === self) + 1;
   }
 
   #galeraOptions({ start, provider }: GaleraServer): GaleraOptions {
-    const { membership } = this.#parts;
+    const { membership } = this.#deps;
     const { host, port } = this.#members.of(membership.self);
     const places = this.#members.all.flatMap(({ id, host, group }) =>
       group ? [{ id, host, ...group }] : [],
@@ -213,8 +219,8 @@ export class AgentMember {
     return this.#members.hasPlainMember();
   }
 
-  get takesWrites(): boolean {
-    return this.#member.takesWrites;
+  get acceptsWrites(): boolean {
+    return this.#member.acceptsWrites;
   }
 
   get mayDonate(): boolean {
@@ -223,9 +229,9 @@ export class AgentMember {
 
   /** Resolves when this member accepts writes, or after half of the proxy's health check timeout. */
   async untilPrimary(): Promise<void> {
-    const { self, failoverTimeout } = this.#parts.membership;
+    const { self, failoverTimeout } = this.#deps.membership;
     const end = clock() + checkTimeout(failoverTimeout) / 2;
-    while (!this.takesWrites && clock() < end) {
+    while (!this.acceptsWrites && clock() < end) {
       const pause = this.#keeper.lease?.primary === self ? this.#keeper.relax(OPEN_POLL) : end - clock();
       await this.#keeper.nextChange(pause);
     }
@@ -233,14 +239,14 @@ export class AgentMember {
 
   /** Runs until the agent stops. A primary then switches over first, if there is a standby. */
   async run(): Promise<void> {
-    const { membership, signal } = this.#parts;
+    const { membership, signal } = this.#deps;
     void this.#disk.run(signal);
     void this.#tables.run(signal);
     for (;;) {
       const over = new AbortController();
       const running = this.#member.run(over.signal);
       const isLeading = await this.#untilChange();
-      if (signal.aborted && this.takesWrites) await handOverFirst(this.#keeper, membership.self);
+      if (signal.aborted && this.acceptsWrites) await handOverFirst(this.#keeper, membership.self);
       over.abort();
       if (signal.aborted) return this.#prepareStop(running);
       await this.#change(running, isLeading);
@@ -249,7 +255,7 @@ export class AgentMember {
 
   async #prepareStop(running: Promise<void>): Promise<void> {
     await running;
-    await this.#member.prepareStop?.().catch((error: unknown) => this.#parts.log(messageOf(error), 'warn'));
+    await this.#member.prepareStop?.().catch((error: unknown) => this.#deps.log(messageOf(error), 'warn'));
   }
 
   /**
@@ -257,7 +263,7 @@ export class AgentMember {
    * @returns whether this member has to write the change to the lease
    */
   async #untilChange(): Promise<boolean> {
-    const { signal } = this.#parts;
+    const { signal } = this.#deps;
     while (!signal.aborted) {
       const { topology = this.#topology } = this.#keeper;
       if (topology !== this.#topology) return false;
@@ -268,13 +274,13 @@ export class AgentMember {
   }
 
   async #mayLead(): Promise<boolean> {
-    const { topology, self } = this.#parts.membership;
-    if (topology === this.#topology || !this.takesWrites) return false;
+    const { topology, self } = this.#deps.membership;
+    if (topology === this.#topology || !this.acceptsWrites) return false;
     const { state, standby = null } = this.#keeper.lease ?? {};
     if (state !== 'active' || standby === null) return false;
     const others = this.#members.all
       .filter(({ id }) => id !== self)
-      .map((member) => this.#members.ask(member));
+      .map((member) => this.#members.fetchState(member));
     if (!areAgreed(topology, await Promise.all(others))) return false;
     return (await this.#tables.allows(topology)) && !(await this.#hasLongWrite().catch(() => true));
   }
@@ -285,7 +291,7 @@ export class AgentMember {
   }
 
   async #change(running: Promise<void>, isLeading: boolean): Promise<void> {
-    const { membership, log } = this.#parts;
+    const { membership, log } = this.#deps;
     const { topology } = membership;
     const [server, keeper, { admin }] = [this.#server, this.#keeper, this.#accounts];
     if (isLeading) {
@@ -296,23 +302,23 @@ export class AgentMember {
         server.kill();
       });
     }
-    await this.#endServer();
+    await this.#stopServer();
     await running;
     // The old member may have started a server in the meantime.
-    await this.#endServer();
+    await this.#stopServer();
     this.#topology = keeper.topology ?? topology;
     log(`switches to the ${this.#topology} topology`);
     this.#keeper = this.#newKeeper();
     this.#member = this.#newMember();
   }
 
-  async #endServer(): Promise<void> {
-    const { supervisor, settings } = this.#parts;
+  async #stopServer(): Promise<void> {
+    const { supervisor, settings } = this.#deps;
     await supervisor.stop(settings.graceMs, new AbortController().signal);
   }
 
   async state(): Promise<MemberState> {
-    const { topology: wanted, members } = this.#parts.membership;
+    const { topology: wanted, members } = this.#deps.membership;
     const state = await this.#member.state();
     // A member without a server is waiting for its peers, so an unreachable peer is its problem and not just a warning.
     const peers = this.#members.warnings;
@@ -351,7 +357,7 @@ export class AgentMember {
   }
 
   async sendCopy(send: (stream: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
-    const { settings, searchPath, log } = this.#parts;
+    const { settings, searchPath, log } = this.#deps;
     const { admin } = this.#accounts;
     const session = await this.#server.connect(admin, SESSION_TIMEOUT);
     const over = new AbortController();
@@ -373,11 +379,11 @@ export class AgentMember {
 
   /** The accounts that the server currently has. */
   get #accounts(): DatabaseAccounts {
-    return this.#parts.supervisor.accounts ?? this.#parts.accounts;
+    return this.#deps.supervisor.accounts ?? this.#deps.accounts;
   }
 
-  async #noteIdentity(pid: number, { isEncrypted }: Start): Promise<void> {
-    const { identity } = this.#members.of(this.#parts.membership.self);
+  async #recordIdentity(pid: number, { isEncrypted }: Start): Promise<void> {
+    const { identity } = this.#members.of(this.#deps.membership.self);
     if (identity !== undefined) await noteServer(identity, pid, isEncrypted);
   }
 }

@@ -20,7 +20,7 @@ export interface ChildParts {
 const keptOutput = 16_000;
 
 export class ChildServer implements ServerProcess {
-  readonly #parts: ChildParts;
+  readonly #deps: ChildParts;
   #child: ChildProcess | undefined;
   #life: ServerLife | undefined;
   /** The server's log message about a corrupt page. It is kept until the data has been replaced. */
@@ -30,8 +30,8 @@ export class ChildServer implements ServerProcess {
   /** Resolves when the most recently started server has exited. */
   exited: Promise<void> = Promise.resolve();
 
-  constructor(parts: ChildParts) {
-    this.#parts = parts;
+  constructor(deps: ChildParts) {
+    this.#deps = deps;
   }
 
   get pid(): number | undefined {
@@ -49,7 +49,7 @@ export class ChildServer implements ServerProcess {
 
   /** @throws OperationError if the process cannot be spawned */
   async start({ program, args }: ServerCommand): Promise<void> {
-    const { searchPath, lock, output, clock } = this.#parts;
+    const { searchPath, lock, output, clock } = this.#deps;
     // setpriv sets the parent-death signal and then execs mariadbd, so the pid is the server's.
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', program, ...args], {
       env: { PATH: searchPath },

@@ -59,7 +59,7 @@ export interface AgentParts {
 }
 
 export class DatabaseAgent {
-  readonly #parts: AgentParts;
+  readonly #deps: AgentParts;
   /** Undefined until the agent has locked the data. */
   #child: ChildServer | undefined;
   #server: ServerSupervisor | undefined;
@@ -67,18 +67,18 @@ export class DatabaseAgent {
   /** Only a single server has a guard. */
   #guard: DataGuard | undefined;
   #lacksRecord = false;
-  #said = '';
+  #lastLogged = '';
 
-  constructor(parts: AgentParts) {
-    this.#parts = parts;
+  constructor(deps: AgentParts) {
+    this.#deps = deps;
   }
 
   async state(): Promise<AgentState> {
-    const volume = await volumeOf(this.#parts.settings.dataFolder);
+    const volume = await volumeOf(this.#deps.settings.dataFolder);
     const { state, startsIn, problem = volume && volumeProblem(volume) } = this.#observe();
     const { record: stamp, mismatch } = this.#guard ?? {};
     return {
-      state: this.#parts.end.aborted ? 'stopping' : phaseOf(state, startsIn),
+      state: this.#deps.end.aborted ? 'stopping' : phaseOf(state, startsIn),
       starts: this.#child?.starts ?? 0,
       ...defined({ accounts: this.#accounts(), volume, version: this.#server?.version, problem }),
       ...defined({ stamp, mismatch }),
@@ -116,12 +116,12 @@ export class DatabaseAgent {
     return watchFor(ms, {
       server,
       accounts: accounts.services.map(({ user }) => user),
-      signal: this.#parts.end,
+      signal: this.#deps.end,
     });
   }
 
   get #socketPath(): string {
-    return join(this.#parts.settings.scratchFolder, 'mariadb.sock');
+    return join(this.#deps.settings.scratchFolder, 'mariadb.sock');
   }
 
   /**
@@ -130,7 +130,7 @@ export class DatabaseAgent {
    * @throws UserError for settings, accounts or data that the user must fix, and OperationError otherwise
    */
   async run(): Promise<boolean> {
-    const { settings, meeting, searchPath, output, end: signal, hurry } = this.#parts;
+    const { settings, meeting, searchPath, output, end: signal, hurry } = this.#deps;
     const { dataFolder: folder, scratchFolder: scratch } = settings;
     for (const path of [folder, scratch]) await makeFolder(path);
     const lock = await lockFolder(folder, { searchPath, waitSeconds: lockWaitSeconds, signal });
@@ -153,18 +153,18 @@ export class DatabaseAgent {
       wanted: () => this.#wanted(),
       beforeStart: async () => this.#guard?.beforeStart(),
       clock,
-      onChange: () => this.#tell(),
+      onChange: () => this.#logState(),
       signal,
     });
     [this.#child, this.#server] = [child, server];
     const over = new AbortController();
     const proxy = this.#runProxy(over.signal).catch((error: unknown) =>
-      this.#parts.log(messageOf(error), 'error'),
+      this.#deps.log(messageOf(error), 'error'),
     );
     try {
       await this.#awaitRecord();
       if (settings.membership === undefined || meeting === undefined) await this.#keepRunning(child, server);
-      else await this.#takePart(settings.membership, child, server, meeting);
+      else await this.#runMember(settings.membership, child, server, meeting);
       const wasRunning = isRunning(child.life);
       await server.stop(settings.graceMs, hurry);
       if (wasRunning) await this.#guard?.afterStop();
@@ -181,12 +181,12 @@ export class DatabaseAgent {
    * lost its data too.
    */
   async #awaitRecord(): Promise<void> {
-    const { settings, end: signal } = this.#parts;
+    const { settings, end: signal } = this.#deps;
     const { recordFile, dataFolder, membership } = settings;
     if (recordFile === undefined || (membership !== undefined && 'folder' in membership.lease)) return;
     while (!existsSync(recordFile) && !(await storedData(dataFolder)).hasData) {
       this.#lacksRecord = true;
-      this.#tell();
+      this.#logState();
       await sleepOrThrow(GUARD_INTERVAL_MS, signal);
     }
     this.#lacksRecord = false;
@@ -194,7 +194,7 @@ export class DatabaseAgent {
 
   /** The proxy runs until the server has stopped, because clients also reach the next primary through it. */
   async #runProxy(signal: AbortSignal): Promise<void> {
-    const { settings, meeting, searchPath, log } = this.#parts;
+    const { settings, meeting, searchPath, log } = this.#deps;
     const { membership, scratchFolder: folder } = settings;
     const { addressOf } = meeting ?? {};
     if (membership?.proxy === undefined || addressOf === undefined) return;
@@ -209,8 +209,8 @@ export class DatabaseAgent {
   }
 
   async #keepRunning(child: ChildServer, server: ServerSupervisor): Promise<void> {
-    const { settings, end: signal } = this.#parts;
-    const isToEnd = once(signal, 'abort');
+    const { settings, end: signal } = this.#deps;
+    const stopped = once(signal, 'abort');
     const guard = new DataGuard({
       folder: settings.dataFolder,
       records: mountedRecord(settings),
@@ -222,30 +222,30 @@ export class DatabaseAgent {
     while (!signal.aborted) {
       if (await asOwner(settings.dataFolder, () => guard.check())) {
         await asOwner(settings.dataFolder, () => server.start());
-        await Promise.race([child.exited, isToEnd]);
+        await Promise.race([child.exited, stopped]);
       }
-      this.#tell();
+      this.#logState();
       await sleep(this.#observe().startsIn ?? 0, signal);
     }
   }
 
   async #keepPolling(guard: DataGuard): Promise<void> {
-    const { end: signal } = this.#parts;
+    const { end: signal } = this.#deps;
     while (!signal.aborted) {
       // A failed poll is retried, and the server's next start reports the error.
       await guard.poll().catch(() => undefined);
-      if (guard.mismatch !== undefined) this.#tell();
+      if (guard.mismatch !== undefined) this.#logState();
       await sleep(GUARD_INTERVAL_MS, signal, { ref: false });
     }
   }
 
-  async #takePart(
+  async #runMember(
     membership: Membership,
     child: ChildServer,
     supervisor: ServerSupervisor,
     meeting: Meeting,
   ): Promise<void> {
-    const { settings, searchPath, log, end: signal } = this.#parts;
+    const { settings, searchPath, log, end: signal } = this.#deps;
     const accounts = (await this.#wanted()).accounts;
     this.#member = new AgentMember({
       membership,
@@ -262,7 +262,7 @@ export class DatabaseAgent {
   }
 
   async #wanted(): Promise<WantedServer> {
-    const { accountsFolder, database, port, memory } = this.#parts.settings;
+    const { accountsFolder, database, port, memory } = this.#deps.settings;
     const read = parseAccounts(database, await readAccountFiles(accountsFolder));
     const accounts = (await this.#member?.withCertificates(read)) ?? read;
     return { port, memory, accounts, ...this.#member?.options };
@@ -275,12 +275,12 @@ export class DatabaseAgent {
   }
 
   /** Logs the server's state if it has changed. */
-  #tell(): void {
+  #logState(): void {
     const names = this.#accounts()?.names.join(', ');
-    const fine = names === undefined ? this.#said : `MariaDB answers, with the accounts ${names}`;
+    const fine = names === undefined ? this.#lastLogged : `MariaDB answers, with the accounts ${names}`;
     const { problem = fine } = this.#observe();
-    if (problem !== this.#said) this.#parts.log(problem, problem === fine ? 'info' : 'warn');
-    this.#said = problem;
+    if (problem !== this.#lastLogged) this.#deps.log(problem, problem === fine ? 'info' : 'warn');
+    this.#lastLogged = problem;
   }
 }
 

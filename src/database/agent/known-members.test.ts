@@ -28,7 +28,7 @@ async function agent(
   { self, certificate, others, problem = PROBLEM }: AgentFacts,
 ): Promise<number> {
   const member: Partial<AgentMember> = {
-    takesWrites: true,
+    acceptsWrites: true,
     proxies: new LedProxies(() => 0),
     state: () => Promise.resolve({ role: 'replica', applies: true, behind: 0, problem }),
     logged: () => Promise.resolve('0-1-7'),
@@ -67,7 +67,7 @@ function knowing(
 test('a member is believed with the certificate and under its own id, also one of an earlier release', async (t) => {
   for (const facts of [{ self: 'db-2' }, {}]) {
     const members = knowing(await agent(t, { ...facts, certificate: GROUP }));
-    assert.equal((await members.ask(DB_2))?.problem, PROBLEM);
+    assert.equal((await members.fetchState(DB_2))?.problem, PROBLEM);
     assert.equal(await members.logged('db-2'), '0-1-7');
   }
 });
@@ -80,22 +80,25 @@ test('whatever else has got its address is not believed, and is reported', async
   ];
   for (const [facts, warning] of strangers) {
     const members = knowing(await agent(t, facts));
-    assert.equal(await members.ask(DB_2), undefined);
+    assert.equal(await members.fetchState(DB_2), undefined);
     await assert.rejects(members.logged('db-2'));
     assert.match(members.warnings.join(), warning);
   }
 });
 
 test('plain HTTP is used only for a member that is on record as lacking the certificate', async (t) => {
-  assert.equal((await knowing(await agent(t, {}), { lacksCertificate: true }).ask(DB_2))?.role, 'replica');
+  assert.equal(
+    (await knowing(await agent(t, {}), { lacksCertificate: true }).fetchState(DB_2))?.role,
+    'replica',
+  );
 });
 
 test('an open connection does not outlast the certificate that authenticated it', async (t) => {
   let certificate = GROUP;
   const members = knowing(await agent(t, { self: 'db-2', certificate }), { certificate: () => certificate });
-  assert.equal((await members.ask(DB_2))?.role, 'replica');
+  assert.equal((await members.fetchState(DB_2))?.role, 'replica');
   certificate = makeGroupCertificate();
-  assert.equal(await members.ask(DB_2), undefined);
+  assert.equal(await members.fetchState(DB_2), undefined);
 });
 
 test('a stranger learns that a replica has failed, and not the values of its rows', async (t) => {

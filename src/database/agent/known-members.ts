@@ -25,13 +25,13 @@ export interface KnownMembersParts {
 export class KnownMembers {
   /** All members, in a stable order. The first one is the initial primary. */
   readonly all: readonly MemberSettings[];
-  readonly #parts: KnownMembersParts;
+  readonly #deps: KnownMembersParts;
   readonly #client = new MemberClient();
   readonly #wrongPeers = new Map<string, string>();
 
-  constructor(members: readonly MemberSettings[], parts: KnownMembersParts) {
-    this.all = members.map((member) => located(member, parts.meeting));
-    this.#parts = parts;
+  constructor(members: readonly MemberSettings[], deps: KnownMembersParts) {
+    this.all = members.map((member) => located(member, deps.meeting));
+    this.#deps = deps;
   }
 
   of(id: string): MemberSettings {
@@ -46,9 +46,9 @@ export class KnownMembers {
   }
 
   /** Returns a member's state, or undefined if its agent does not respond in time or fails authentication. */
-  async ask({ id }: MemberAddress): Promise<MemberState | undefined> {
+  async fetchState({ id }: MemberAddress): Promise<MemberState | undefined> {
     try {
-      const { body } = await this.#get(id, '/member', this.#parts.stretch(ANSWER_TIMEOUT));
+      const { body } = await this.#get(id, '/member', this.#deps.stretch(ANSWER_TIMEOUT));
       return JSON.parse(body) as MemberState;
     } catch {
       return undefined;
@@ -68,7 +68,7 @@ export class KnownMembers {
    * an outsider cannot force a downgrade.
    */
   async hasPlainMember(): Promise<boolean> {
-    if ((await this.#parts.certificate()) === undefined) return true;
+    if ((await this.#deps.certificate()) === undefined) return true;
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const checks = this.all.map(async ({ id }) => {
       const { isLegacy } = await this.#get(id, '/live', LOGGED_TIMEOUT / 2);
@@ -78,7 +78,7 @@ export class KnownMembers {
   }
 
   async #get(id: string, path: string, timeout: number): Promise<MemberResponse> {
-    const certificate = (await this.lacksCertificate(id)) ? undefined : await this.#parts.certificate();
+    const certificate = (await this.lacksCertificate(id)) ? undefined : await this.#deps.certificate();
     try {
       const response = await this.#client.get(this.of(id), { path, timeout, certificate });
       this.#wrongPeers.delete(id);
@@ -86,7 +86,7 @@ export class KnownMembers {
     } catch (error) {
       if (error instanceof WrongPeer && this.#wrongPeers.get(id) !== error.message) {
         this.#wrongPeers.set(id, error.message);
-        this.#parts.log(error.message, 'warn');
+        this.#deps.log(error.message, 'warn');
       }
       throw error;
     }
@@ -109,7 +109,7 @@ export class KnownMembers {
   async lacksCertificate(id: string): Promise<boolean> {
     const { identity } = this.of(id);
     return identity === undefined
-      ? this.#parts.meeting.lacksCertificate?.(id) === true
+      ? this.#deps.meeting.lacksCertificate?.(id) === true
       : hasStartedPlainly(identity);
   }
 }

@@ -13,23 +13,23 @@ const POLL = 5;
 export class LedProxies {
   readonly #clock: () => number;
   /** For each proxy address: when it last polled, and how many checks have failed since it last routed here. */
-  readonly #led = new Map<string, { readonly at: number; readonly refusals: number }>();
+  readonly #routing = new Map<string, { readonly at: number; readonly refusals: number }>();
 
   /** @param clock returns the ms since the agent's process started */
   constructor(clock: () => number) {
     this.#clock = clock;
   }
 
-  tell(proxy: string, belongsHere: boolean): void {
-    const refusals = belongsHere ? 0 : (this.#led.get(proxy)?.refusals ?? FALL) + 1;
-    if (refusals < FALL) this.#led.set(proxy, { at: this.#clock(), refusals });
-    else this.#led.delete(proxy);
+  recordCheck(proxy: string, isPrimary: boolean): void {
+    const refusals = isPrimary ? 0 : (this.#routing.get(proxy)?.refusals ?? FALL) + 1;
+    if (refusals < FALL) this.#routing.set(proxy, { at: this.#clock(), refusals });
+    else this.#routing.delete(proxy);
   }
 
   /** The number of running proxies that still route writes here, including those that have not polled again yet. */
   get count(): number {
     const now = this.#clock();
-    return [...this.#led.values()].filter(({ at }) => now - at < GONE).length;
+    return [...this.#routing.values()].filter(({ at }) => now - at < GONE).length;
   }
 
   /** Resolves when no proxy routes writes here, not even because of a response from this agent's previous run. */

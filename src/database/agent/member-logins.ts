@@ -23,35 +23,35 @@ export interface Asker {
 }
 
 export class MemberLogins {
-  readonly #parts: LoginParts;
+  readonly #deps: LoginParts;
 
-  constructor(parts: LoginParts) {
-    this.#parts = parts;
+  constructor(deps: LoginParts) {
+    this.#deps = deps;
   }
 
   certificate(): Promise<string | undefined> {
-    return groupCertificate(this.#parts.accountsFolder);
+    return groupCertificate(this.#deps.accountsFolder);
   }
 
   /** Returns the replication account of a member. */
   replica(id: string): Account {
     const user = replicaUser(id);
-    const found = this.#parts.accounts().members?.replicas.find((account) => account.user === user);
+    const found = this.#deps.accounts().members?.replicas.find((account) => account.user === user);
     if (found === undefined) throw new OperationError(`the account ${user} is missing: add its password`);
     return found;
   }
 
   /** Returns the connection settings for replicating from another member. */
   async upstream({ id, host, port }: MemberAddress): Promise<Upstream> {
-    const { self, members } = this.#parts;
+    const { self, members } = this.#deps;
     const { user, password } = this.replica(self);
-    const isEncrypted = this.#parts.isEncrypted() && !(await members.lacksCertificate(id));
+    const isEncrypted = this.#deps.isEncrypted() && !(await members.lacksCertificate(id));
     return { user, password, host, port, isEncrypted };
   }
 
   /** Builds the request for a clone from a donor. */
   async copyRequest(id: string): Promise<CopyRequest> {
-    const { self, members } = this.#parts;
+    const { self, members } = this.#deps;
     const certificate = (await members.lacksCertificate(id)) ? undefined : await this.certificate();
     const { host, agentPort } = members.of(id);
     return { id, host, agentPort, secret: this.replica(self).password, certificate };
@@ -62,16 +62,16 @@ export class MemberLogins {
    * it.
    */
   async mayCopy({ secret, isEncrypted }: Asker): Promise<boolean> {
-    const { members } = this.#parts;
+    const { members } = this.#deps;
     const proves = ({ password, also = [] }: Account): boolean => [password, ...also].includes(secret);
     const member = members.all.find(({ id }) => proves(this.replica(id)));
     if (member === undefined) return false;
-    return isEncrypted || !this.#parts.isEncrypted() || members.lacksCertificate(member.id);
+    return isEncrypted || !this.#deps.isEncrypted() || members.lacksCertificate(member.id);
   }
 
   /** Adds the certificate requirement to the replication accounts. */
   async withCertificates(accounts: DatabaseAccounts): Promise<DatabaseAccounts> {
-    const { members, isEncrypted } = this.#parts;
+    const { members, isEncrypted } = this.#deps;
     if (accounts.members === undefined || !isEncrypted()) return accounts;
     const replicas = await Promise.all(
       accounts.members.replicas.map(async (account) => {

@@ -29,20 +29,20 @@ export interface MemberProxyParts extends Pick<
 }
 
 /** Runs until the signal is aborted. */
-export async function runMemberProxy(parts: MemberProxyParts, signal: AbortSignal): Promise<void> {
-  const { folder, searchPath, log } = parts;
+export async function runMemberProxy(deps: MemberProxyParts, signal: AbortSignal): Promise<void> {
+  const { folder, searchPath, log } = deps;
   const file = join(folder, 'proxy.cfg');
   const socket = join(folder, 'proxy.sock');
-  await writeProxyFiles(file, { ...parts, socket });
+  await writeProxyFiles(file, { ...deps, socket });
   while (!signal.aborted) {
     const over = new AbortController();
-    const told = tellAddresses(parts, new RuntimeSocket(socket), AbortSignal.any([signal, over.signal]));
+    const updating = tellAddresses(deps, new RuntimeSocket(socket), AbortSignal.any([signal, over.signal]));
     const haproxy = startTool(['haproxy', '-db', '-f', file], { searchPath, scratch: folder }, signal);
     await haproxy.done.catch((error: unknown) => {
       if (!signal.aborted) log(`the proxy has exited: ${messageOf(error)}`, 'warn');
     });
     over.abort();
-    await told;
+    await updating;
     await sleep(AGAIN, signal);
   }
 }
@@ -59,11 +59,11 @@ async function tellAddresses(
       if (host === undefined || isIP(host) === 0 || host === known.get(id)) continue;
       const commands = addressCommands({ id, host, port });
       // HAProxy may not be listening yet.
-      const isTold = await socket.ask(commands.join('; '), signal).then(
+      const isUpdated = await socket.ask(commands.join('; '), signal).then(
         () => true,
         () => false,
       );
-      if (isTold) known.set(id, host);
+      if (isUpdated) known.set(id, host);
     }
     await sleep(LOOK_INTERVAL, signal);
   }

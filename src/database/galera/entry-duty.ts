@@ -37,8 +37,8 @@ interface Started {
 }
 
 export class EntryDuty {
-  readonly #parts: GaleraMemberParts;
-  readonly #tell: (problem: string) => void;
+  readonly #deps: GaleraMemberParts;
+  readonly #report: (problem: string) => void;
   #position: Position | null | undefined;
   #aloneSince: number | undefined;
   readonly #notice: BlockedNotice;
@@ -49,16 +49,16 @@ export class EntryDuty {
   #clonedAt = 0;
   #bootstrappedAt: number | undefined;
   #waitsSince: number | undefined;
-  #isCopying = false;
+  #isCloning = false;
   #failures = 0;
   #startsAt = 0;
-  #looksAt = 0;
+  #nextReadAt = 0;
 
-  /** @param tell receives problems that only an operator can fix */
-  constructor(parts: GaleraMemberParts, tell: (problem: string) => void) {
-    this.#parts = parts;
-    this.#tell = tell;
-    this.#notice = new BlockedNotice(parts.keeper, parts.clock);
+  /** @param report receives problems that only an operator can fix */
+  constructor(deps: GaleraMemberParts, report: (problem: string) => void) {
+    this.#deps = deps;
+    this.#report = report;
+    this.#notice = new BlockedNotice(deps.keeper, deps.clock);
   }
 
   /** The position of the data while no server runs. Null means that it belongs to no cluster. */
@@ -66,16 +66,16 @@ export class EntryDuty {
     return this.#position;
   }
 
-  get isCopying(): boolean {
-    return this.#isCopying;
+  get isCloning(): boolean {
+    return this.#isCloning;
   }
 
-  get needsPerson(): boolean {
+  get needsOperator(): boolean {
     return this.#notice.text !== undefined || this.#clones >= CLONES_IN_VAIN;
   }
 
   /** Called when the server is connected to the primary component. */
-  arrive(): void {
+  onJoined(): void {
     this.#aloneSince = undefined;
     this.#bootstrappedAt = undefined;
     this.#clones = 0;
@@ -83,18 +83,18 @@ export class EntryDuty {
   }
 
   /** Called when the server has exited. */
-  end(): void {
+  onExited(): void {
     this.#position = undefined;
-    this.#looksAt = 0;
+    this.#nextReadAt = 0;
     this.#aloneSince = undefined;
     this.#bootstrappedAt = undefined;
   }
 
   /** Takes the next step while this member has no running server. */
   async begin(lease: Lease): Promise<Started | undefined> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     // The other members need this position even while this one is backing off.
-    await this.#lookAtData();
+    await this.#readPosition();
     if (this.#position === undefined || clock() < this.#startsAt) return undefined;
     const next = await this.#next(lease, this.#position);
     if (next.kind !== 'ask') this.#notice.clear();
@@ -104,13 +104,13 @@ export class EntryDuty {
         this.#waitsSince ??= clock();
         break;
       case 'ask':
-        await this.#askPerson(next, lease);
+        await this.#askOperator(next, lease);
         break;
       case 'copy':
-        await this.#copy(next);
+        await this.#clone(next);
         break;
       case 'join':
-        await this.#parts.withdrawn();
+        await this.#deps.withdrawn();
         return this.#start(false);
       case 'begin':
       case 'begin-anew':
@@ -119,30 +119,30 @@ export class EntryDuty {
     return undefined;
   }
 
-  async #lookAtData(): Promise<void> {
-    const { clock, server } = this.#parts;
-    if (this.#position !== undefined || clock() < this.#looksAt) return;
-    this.#looksAt = clock() + TIMING.look;
+  async #readPosition(): Promise<void> {
+    const { clock, server } = this.#deps;
+    if (this.#position !== undefined || clock() < this.#nextReadAt) return;
+    this.#nextReadAt = clock() + TIMING.look;
     this.#position = (await server.position()) ?? null;
-    this.#isCopying = false;
+    this.#isCloning = false;
   }
 
   /**
    * Handles a running server that has lost quorum. If the other servers have exited and this one has every write, it
    * bootstraps a new primary component. Otherwise it stops, so that the member with every write can bootstrap.
    */
-  async findOthers(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
-    const { clock, others, ask, hasEnded, log, server, keeper } = this.#parts;
+  async restoreQuorum(lease: Lease, running: Running, status: GroupStatus): Promise<void> {
+    const { clock, others, fetchState, hasEnded, log, server, keeper } = this.#deps;
     this.#aloneSince ??= clock();
     const mayReunite = clock() - this.#aloneSince < keeper.stretch(TIMING.reunion);
     // Only a server that was running at the time of the partition, and still is, can reconnect.
     const mayReturn = others.map(async (member) => {
-      const state = await ask(member);
+      const state = await fetchState(member);
       return state === undefined ? !(await hasEnded(member)) : state.life !== undefined;
     });
     if (mayReunite && (await Promise.all(mayReturn)).includes(true)) return;
     const next = await this.#next(lease, status.position ?? null);
-    if (next.kind === 'ask') return this.#askPerson(next, lease);
+    if (next.kind === 'ask') return this.#askOperator(next, lease);
     if (next.kind === 'begin' && this.#bootstrappedAt === undefined) return this.#bootstrap(lease, running);
     // A server whose donor left in the middle of IST ignores the bootstrap, and only a restart helps.
     if (clock() - (this.#bootstrappedAt ?? -Infinity) < keeper.stretch(TIMING.reunion)) return;
@@ -153,21 +153,21 @@ export class EntryDuty {
   async #bootstrap(lease: Lease, { session }: Running): Promise<void> {
     if (!(await this.#claim(lease, 'begin'))) return;
     await session.run("SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES'");
-    this.#bootstrappedAt = this.#parts.clock();
-    this.#parts.log('bootstraps a primary component without the servers that have stopped', 'warn');
+    this.#bootstrappedAt = this.#deps.clock();
+    this.#deps.log('bootstraps a primary component without the servers that have stopped', 'warn');
   }
 
   async #next(lease: Lease, position: Position | null): Promise<NextStart> {
-    const { self, others, order, server, ask, clock } = this.#parts;
+    const { self, others, order, server, fetchState, clock } = this.#deps;
     const waitedFor = clock() - (this.#waitsSince ?? clock());
-    const standings = others.map(async (other) => standingOf(other.id, await ask(other)));
+    const peers = others.map(async (other) => standingOf(other.id, await fetchState(other)));
     const data: DataReport = {
       ...(await server.process.describe()),
       position: position && positionText(position),
     };
     const situation = {
       self: { id: self.id, isPart: false, runs: server.process.isRunning, position, data },
-      others: await Promise.all(standings),
+      others: await Promise.all(peers),
       order,
       lease,
       isInTurn: waitedFor < TIMING.turn,
@@ -178,7 +178,7 @@ export class EntryDuty {
 
   /** Takes the lease, which ensures that only one member bootstraps. */
   async #claim(lease: Lease, how: 'begin' | 'begin-anew'): Promise<boolean> {
-    const { keeper, self } = this.#parts;
+    const { keeper, self } = this.#deps;
     const epoch = nextEpoch(lease, this.#reports);
     const isNew = how === 'begin-anew';
     // A lost lease gets a position at once, because without one the next start would create a new cluster.
@@ -191,19 +191,19 @@ export class EntryDuty {
     return isDone;
   }
 
-  async #copy({ from, isRedundant }: Extract<NextStart, { kind: 'copy' }>): Promise<void> {
-    const { others, server, log, clock } = this.#parts;
+  async #clone({ from, isRedundant }: Extract<NextStart, { kind: 'copy' }>): Promise<void> {
+    const { others, server, log, clock } = this.#deps;
     const member = others.find(({ id }) => id === from);
     if (member === undefined) return;
     if (clock() - this.#clonedAt < restartDelay(this.#clones + 1 - CLONES_IN_VAIN, CLONE_BACKOFF))
-      return this.#tell(
+      return this.#report(
         `it could not join after ${this.#clones} clones, and waits before the next one. Its log says why; under heavy writes, pause them`,
       );
     this.#backOff();
     log(`clones the data of ${from}`);
-    this.#isCopying = true;
+    this.#isCloning = true;
     await server.copyFrom(member, { isRedundant }).catch((error: unknown) => {
-      this.#isCopying = false;
+      this.#isCloning = false;
       throw error;
     });
     this.#position = undefined;
@@ -212,17 +212,17 @@ export class EntryDuty {
   }
 
   async #start(begins: boolean): Promise<Started | undefined> {
-    const { server } = this.#parts;
+    const { server } = this.#deps;
     const life = randomUUID().slice(0, 8);
     this.#backOff();
     const started = server.run({ begins, position: this.#position ?? undefined }, life);
-    const isThere = begins || !(await endedInVain(this.#parts, started));
+    const isThere = begins || !(await endedInVain(this.#deps, started));
     try {
       if (isThere) await started;
     } finally {
       // The server has changed the data, so the position must be read again.
       this.#position = undefined;
-      this.#looksAt = 0;
+      this.#nextReadAt = 0;
     }
     [this.#failures, this.#startsAt] = [0, 0];
     return isThere ? { life, begins } : undefined;
@@ -231,16 +231,16 @@ export class EntryDuty {
   /** Increases the delay before the next start. */
   #backOff(): void {
     this.#failures += 1;
-    this.#startsAt = this.#parts.clock() + restartDelay(this.#failures);
+    this.#startsAt = this.#deps.clock() + restartDelay(this.#failures);
   }
 
   /** Publishes that the members are blocked, which lets the operator choose a server. */
-  async #askPerson(undecided: Undecided, lease: Lease): Promise<void> {
+  async #askOperator(undecided: Undecided, lease: Lease): Promise<void> {
     // As long as a member may still respond, the lease has to keep saying who the writer was.
     const more =
       undecided.awaited === undefined ? ({ primary: null, state: 'released', standby: null } as const) : {};
     await this.#notice.raise(undecided, this.#reports, lease, more);
-    if (this.#notice.text !== undefined) this.#tell(this.#notice.text);
+    if (this.#notice.text !== undefined) this.#report(this.#notice.text);
   }
 }
 
@@ -269,7 +269,7 @@ const JOIN_TIMING = {
  * @returns whether the server was killed
  */
 async function endedInVain(
-  { others, ask, clock, server, log }: GaleraMemberParts,
+  { others, fetchState, clock, server, log }: GaleraMemberParts,
   started: Promise<void>,
 ): Promise<boolean> {
   const over = new AbortController();
@@ -277,7 +277,7 @@ async function endedInVain(
   let seenAt = clock();
   while (!over.signal.aborted && clock() - seenAt < JOIN_TIMING.vanished) {
     await sleep(JOIN_TIMING.look, over.signal);
-    const states = await Promise.all(others.map(ask));
+    const states = await Promise.all(others.map(fetchState));
     // A member that does not respond may still be in the cluster.
     if (states.some((state) => state?.galera?.isPart !== false)) seenAt = clock();
   }

@@ -64,9 +64,9 @@ test('a writer that had to wait until the cluster left the last one out keeps th
     // The cluster takes about as long for that as a look at the server holds.
     if (statements.some((sql) => sql.includes('wsrep_sync_wait'))) now += 990;
     if (!statements.some((sql) => sql.startsWith('FLUSH'))) return;
-    answers.push(member.takesWrites);
+    answers.push(member.acceptsWrites);
     now += 50;
-    answers.push(member.takesWrites);
+    answers.push(member.acceptsWrites);
     over.abort();
   };
   const member = memberWith({ lease: () => PROMOTING, run, clock: () => now });

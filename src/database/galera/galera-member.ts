@@ -30,121 +30,121 @@ interface Seen {
 }
 
 export class GaleraMember implements Tending {
-  readonly #parts: GaleraMemberParts;
+  readonly #deps: GaleraMemberParts;
   readonly #entry: EntryDuty;
   readonly #writer: WriterDuty;
-  readonly #trouble = new ToldTrouble();
+  readonly #problems = new ToldTrouble();
   #running: Running | undefined;
-  #seen: Seen | undefined;
+  #lastStatus: Seen | undefined;
   /** The last stamp that was written and the last timeout that was set, each with the server's run id. */
   #stamped: string | undefined;
   #timeout: string | undefined;
   #isConnecting = false;
   #problem: string | undefined;
 
-  constructor(parts: GaleraMemberParts) {
-    this.#parts = parts;
-    this.#entry = new EntryDuty(parts, (problem) => this.#tell(problem));
-    this.#writer = new WriterDuty(parts);
+  constructor(deps: GaleraMemberParts) {
+    this.#deps = deps;
+    this.#entry = new EntryDuty(deps, (problem) => this.#report(problem));
+    this.#writer = new WriterDuty(deps);
   }
 
   /**
    * This stays true while the server is a donor, which can take long, because it still has every write made through it.
    */
-  get takesWrites(): boolean {
+  get acceptsWrites(): boolean {
     const { isSynced = false, isDonor = false } = this.#status ?? {};
-    const { keeper, self } = this.#parts;
+    const { keeper, self } = this.#deps;
     return this.#writer.isOpen && keeper.lease?.primary === self.id && (isSynced || isDonor);
   }
 
   get mayDonate(): boolean {
-    return this.#seen?.status.isPart === true && this.#running !== undefined;
+    return this.#lastStatus?.status.isPart === true && this.#running !== undefined;
   }
 
   async state(): Promise<MemberState> {
-    const stored = await this.#parts.server.process.describe();
+    const stored = await this.#deps.server.process.describe();
     const galera = this.#galeraState();
     return {
       life: this.#running?.life,
-      role: !galera.isPart ? 'down' : this.#writer.isReached ? 'primary' : 'replica',
+      role: !galera.isPart ? 'down' : this.#writer.isReachable ? 'primary' : 'replica',
       applies: galera.isSynced,
       gtid: galera.position ?? undefined,
       behind: galera.isSynced ? 0 : undefined,
-      problem: this.#problem ?? this.#trouble.text,
+      problem: this.#problem ?? this.#problems.text,
       data: { ...stored, position: galera.position },
       galera,
     };
   }
 
   #galeraState(): GaleraState {
-    const runs = this.#parts.server.process.isRunning;
+    const runs = this.#deps.server.process.isRunning;
     const { isPart = false, isSynced = false, keptFrom, position: running } = this.#status ?? {};
     // A server that is still joining has no acknowledged write that the others lack.
     const position = this.#running === undefined ? this.#entry.position : running;
-    const about = { runs, isPart, isSynced, keptFrom, copies: this.#entry.isCopying };
+    const about = { runs, isPart, isSynced, keptFrom, copies: this.#entry.isCloning };
     return { ...about, position: position && positionText(position) };
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { keeper } = this.#parts;
+    const { keeper } = this.#deps;
     const following = keeper.follow(signal);
     while (!signal.aborted) {
-      await this.#round().catch((error: unknown) => this.#failed(error));
+      await this.#reconcile().catch((error: unknown) => this.#failed(error));
       await sleep(keeper.relax(TIMING.round), signal);
     }
     await following;
   }
 
   async prepareStop(): Promise<void> {
-    const [running, { lease }] = [this.#running, this.#parts.keeper];
-    if (running === undefined || lease === undefined || !this.takesWrites) return;
-    await this.#writer.stop(lease, running, () => this.#look(lease, running, true));
+    const [running, { lease }] = [this.#running, this.#deps.keeper];
+    if (running === undefined || lease === undefined || !this.acceptsWrites) return;
+    await this.#writer.stop(lease, running, () => this.#pollStatus(lease, running, true));
   }
 
   /** The server's status, or undefined if it is stale or the server is down. */
   get #status(): GroupStatus | undefined {
-    const { clock, server, keeper } = this.#parts;
-    if (this.#seen === undefined || !server.process.isRunning) return undefined;
-    return clock() - this.#seen.at < keeper.stretch(TIMING.fresh) ? this.#seen.status : undefined;
+    const { clock, server, keeper } = this.#deps;
+    if (this.#lastStatus === undefined || !server.process.isRunning) return undefined;
+    return clock() - this.#lastStatus.at < keeper.stretch(TIMING.fresh) ? this.#lastStatus.status : undefined;
   }
 
-  async #round(): Promise<void> {
-    const { keeper, server } = this.#parts;
+  async #reconcile(): Promise<void> {
+    const { keeper, server } = this.#deps;
     const { lease } = keeper;
     if (lease === undefined) return;
-    if (this.#running !== undefined && !server.process.isRunning) await this.#ended(lease);
+    if (this.#running !== undefined && !server.process.isRunning) await this.#onExited(lease);
     if (this.#running === undefined) await this.#begin(lease);
-    else await this.#tend(lease, this.#running);
-    if (!this.#entry.needsPerson) this.#problem = undefined;
+    else await this.#reconcileServer(lease, this.#running);
+    if (!this.#entry.needsOperator) this.#problem = undefined;
   }
 
   /** Runs while this member has no server. */
   async #begin(lease: Lease): Promise<void> {
-    const { server, admin, log } = this.#parts;
+    const { server, admin, log } = this.#deps;
     const started = await this.#entry.begin(lease);
     if (started === undefined) return;
     this.#running = {
-      session: await server.process.connect(admin, this.#parts.keeper.stretch(TIMING.answer)),
+      session: await server.process.connect(admin, this.#deps.keeper.stretch(TIMING.answer)),
       life: started.life,
     };
-    this.#entry.arrive();
+    this.#entry.onJoined();
     log(started.begins ? 'its server has bootstrapped the cluster' : 'its server has joined the cluster');
   }
 
-  async #tend(lease: Lease, running: Running): Promise<void> {
+  async #reconcileServer(lease: Lease, running: Running): Promise<void> {
     await this.#followTimeout(lease, running);
-    const status = await this.#look(lease, running);
-    if (!status.isPart) await this.#writer.lose(lease);
-    if (!status.isConnected) return this.#entry.findOthers(lease, running, status);
-    this.#entry.arrive();
+    const status = await this.#pollStatus(lease, running);
+    if (!status.isPart) await this.#writer.release(lease);
+    if (!status.isConnected) return this.#entry.restoreQuorum(lease, running, status);
+    this.#entry.onJoined();
     if (!status.isPart || (await this.#leaveIfCorrupt())) return;
     await this.#stamp(lease);
-    await this.#writer.tend(lease, running, status, () => this.#look(lease, running));
+    await this.#writer.reconcile(lease, running, status, () => this.#pollStatus(lease, running));
   }
 
   /** Galera evicts a slow server by timeouts of its own, which have to grow under overload as the agents' do. */
   async #followTimeout({ state }: Lease, { session, life }: Running): Promise<void> {
-    const { keeper, others, hasEnded } = this.#parts;
+    const { keeper, others, hasEnded } = this.#deps;
     // The next writer waits until the previous one is evicted, so eviction must be quick when that server has certainly
     // stopped.
     const isDead = state !== 'active' && (await Promise.all(others.map(hasEnded))).includes(true);
@@ -159,10 +159,10 @@ export class GaleraMember implements Tending {
    * @returns whether it was stopped
    */
   async #leaveIfCorrupt(): Promise<boolean> {
-    const { server, others, ask, log } = this.#parts;
+    const { server, others, fetchState, log } = this.#deps;
     const { damage } = await server.process.describe();
     if (damage === undefined) return false;
-    const states = await Promise.all(others.map(ask));
+    const states = await Promise.all(others.map(fetchState));
     if (!states.some((state) => state?.galera?.isSynced === true && state.data?.damage === undefined))
       return false;
     log(`stops its server: its data is corrupt (${damage})`, 'error');
@@ -176,55 +176,55 @@ export class GaleraMember implements Tending {
     if (history === null || stamp === this.#stamped) return;
     this.#stamped = stamp;
     // A full disk must not block the rest of the reconciliation, and the next epoch is stamped again.
-    await this.#parts.server.process
+    await this.#deps.server.process
       .stamp(history, epoch)
-      .catch((error: unknown) => this.#tell(String(error)));
+      .catch((error: unknown) => this.#report(String(error)));
   }
 
-  async #look(lease: Lease, running: Running, hasCaughtUp = false): Promise<GroupStatus> {
-    const at = this.#parts.clock();
+  async #pollStatus(lease: Lease, running: Running, hasCaughtUp = false): Promise<GroupStatus> {
+    const at = this.#deps.clock();
     const rows = await running.session.rows("SHOW GLOBAL STATUS LIKE 'wsrep%'");
     const status = groupStatus(
       new Map(rows.map((row) => [String(row['Variable_name']), String(row['Value'])])),
     );
     // A server that was frozen reports itself as synced until it notices that the others have moved on.
     if (!hasCaughtUp && this.#writer.isOpen && status.isPart && this.#status === undefined) {
-      await this.#writer.wake(lease, running);
-      return this.#look(lease, running, true);
+      await this.#writer.revalidate(lease, running);
+      return this.#pollStatus(lease, running, true);
     }
-    this.#seen = { status, at };
-    this.#trouble.note(status, at);
+    this.#lastStatus = { status, at };
+    this.#problems.note(status, at);
     return status;
   }
 
-  async #ended(lease: Lease): Promise<void> {
-    this.#parts.log('its server has exited', 'warn');
+  async #onExited(lease: Lease): Promise<void> {
+    this.#deps.log('its server has exited', 'warn');
     this.#running?.session.close();
     this.#running = undefined;
-    this.#trouble.forget();
-    this.#entry.end();
-    await this.#writer.end(lease);
+    this.#problems.forget();
+    this.#entry.onExited();
+    await this.#writer.onExited(lease);
   }
 
-  #tell(problem: string): void {
-    if (problem !== this.#problem) this.#parts.log(problem, 'warn');
+  #report(problem: string): void {
+    if (problem !== this.#problem) this.#deps.log(problem, 'warn');
     this.#problem = problem;
   }
 
   #failed(error: unknown): void {
-    this.#tell(error instanceof Error ? error.message : String(error));
+    this.#report(error instanceof Error ? error.message : String(error));
     void this.#reconnect();
   }
 
   /** Reopens the admin connection, which does not reconnect by itself. A server that hangs is killed. */
   async #reconnect(): Promise<void> {
-    const { server, admin, log } = this.#parts;
+    const { server, admin, log } = this.#deps;
     const running = this.#running;
     if (running === undefined || this.#isConnecting || !server.process.isRunning) return;
     running.session.close();
     this.#isConnecting = true;
     const session = await server.process
-      .connect(admin, this.#parts.keeper.stretch(TIMING.answer))
+      .connect(admin, this.#deps.keeper.stretch(TIMING.answer))
       .catch((error: unknown) => {
         if (errorCode(error) !== 'ETIMEDOUT') return undefined;
         log('ends its server: it does not answer any more', 'error');

@@ -28,20 +28,20 @@ export interface GaleraStart {
 }
 
 export class GaleraServer {
-  readonly #parts: GaleraServerParts;
+  readonly #deps: GaleraServerParts;
   /** The settings of the most recent start. */
   start: GaleraStart = { begins: false, position: undefined };
 
-  constructor(parts: GaleraServerParts) {
-    this.#parts = parts;
+  constructor(deps: GaleraServerParts) {
+    this.#deps = deps;
   }
 
   get provider(): string {
-    return this.#parts.provider;
+    return this.#deps.provider;
   }
 
   get process(): AgentServer {
-    return this.#parts.server;
+    return this.#deps.server;
   }
 
   /**
@@ -49,7 +49,7 @@ export class GaleraServer {
    * running.
    */
   async position(): Promise<Position | undefined> {
-    const { place, provider, signal } = this.#parts;
+    const { place, provider, signal } = this.#deps;
     const { data } = serverPaths(place.folder);
     const { history, damage } = await this.process.describe();
     // Writes made outside Galera have no sequence numbers.
@@ -66,14 +66,14 @@ export class GaleraServer {
       return recoveredPosition(await startTool(args, place, signal).done);
     } catch (error) {
       if (error instanceof ToolFailure)
-        this.process.noteFailure(diagnose({ code: 1, signal: null, log: error.said }));
+        this.process.noteFailure(diagnose({ code: 1, signal: null, log: error.stderr }));
       throw error;
     }
   }
 
   /** Starts the server and resolves when it responds. A bootstrap without a position creates a new cluster. */
   async run(start: GaleraStart, life: string): Promise<void> {
-    const { place } = this.#parts;
+    const { place } = this.#deps;
     const { folder, scratch } = place;
     const state = join(serverPaths(folder).data, 'grastate.dat');
     if (start.position === undefined) await rm(state, { force: true });
@@ -86,8 +86,8 @@ export class GaleraServer {
 
   /** Replaces the data with a clone of another member's. */
   async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
-    const { place, signal } = this.#parts;
-    await receiveCopy(member, place, { look: async () => undefined, isRedundant }, signal);
+    const { place, signal } = this.#deps;
+    await receiveCopy(member, place, { inspect: async () => undefined, isRedundant }, signal);
     this.process.acceptDamage();
     await this.process.noteGalera();
   }

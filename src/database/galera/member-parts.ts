@@ -14,7 +14,7 @@ export interface GaleraMemberParts {
   readonly server: GaleraServer;
   readonly keeper: LeaseKeeper;
   /** Returns a member's state, or undefined if its agent does not respond in time. */
-  readonly ask: (member: MemberAddress) => Promise<MemberState | undefined>;
+  readonly fetchState: (member: MemberAddress) => Promise<MemberState | undefined>;
   /** Returns whether a member's server has certainly exited. */
   readonly hasEnded: (member: MemberAddress) => Promise<boolean>;
   /** Resolves when no proxy routes writes here any more. Call it after this member has stopped accepting them. */

@@ -11,10 +11,10 @@ const TIMING = {
 
 export class ToldTrouble {
   #before: { readonly status: GroupStatus; readonly at: number } | undefined;
-  #told: { readonly text: string; readonly at: number } | undefined;
+  #reported: { readonly text: string; readonly at: number } | undefined;
 
   get text(): string | undefined {
-    return this.#told?.text;
+    return this.#reported?.text;
   }
 
   /** @param at a monotonic time, in ms */
@@ -24,14 +24,14 @@ export class ToldTrouble {
     if (since < TIMING.compare && status.isConnected) return;
     const text = trouble(this.#before.status, status, since);
     // Lost quorum is backdated, so that it stops being reported as soon as quorum returns.
-    if (text !== undefined) this.#told = { text, at: status.isConnected ? at : at - TIMING.told };
-    else if (at - (this.#told?.at ?? 0) > TIMING.told) this.#told = undefined;
+    if (text !== undefined) this.#reported = { text, at: status.isConnected ? at : at - TIMING.told };
+    else if (at - (this.#reported?.at ?? 0) > TIMING.told) this.#reported = undefined;
     this.#before = { status, at };
   }
 
   /** Resets the state when the server has exited. */
   forget(): void {
     this.#before = undefined;
-    this.#told = undefined;
+    this.#reported = undefined;
   }
 }

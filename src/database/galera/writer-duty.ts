@@ -39,9 +39,9 @@ const TIMING = {
 const CATCH_UP = 'SET STATEMENT wsrep_sync_wait = 1 FOR SELECT 1';
 
 export class WriterDuty {
-  readonly #parts: GaleraMemberParts;
+  readonly #deps: GaleraMemberParts;
   readonly #gate: SwitchoverGate;
-  #notedAt = 0;
+  #recordedAt = 0;
   #openedAt = 0;
   /** Membership changes also advance Galera's position, so the position of the last write is tracked separately. */
   #lastWrite: { readonly count: number; readonly at: number; readonly position: string | null } = {
@@ -59,25 +59,25 @@ export class WriterDuty {
    * The server is writable, or a proxy may still route writes here. No other member may become writable until this is
    * false.
    */
-  isReached = false;
+  isReachable = false;
 
-  constructor(parts: GaleraMemberParts) {
-    this.#parts = parts;
-    this.#gate = new SwitchoverGate(parts.keeper, parts.clock);
+  constructor(deps: GaleraMemberParts) {
+    this.#deps = deps;
+    this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
   }
 
   /** Called when the server has exited. */
-  async end(lease: Lease): Promise<void> {
-    this.isReached = false;
-    await this.lose(lease);
+  async onExited(lease: Lease): Promise<void> {
+    this.isReachable = false;
+    await this.release(lease);
   }
 
   /**
    * Releases the lease when the server is outside the cluster. It rejects all queries then, so another member may take
    * over at once.
    */
-  async lose(lease: Lease): Promise<void> {
-    const { keeper, self } = this.#parts;
+  async release(lease: Lease): Promise<void> {
+    const { keeper, self } = this.#deps;
     const { primary, state } = lease;
     this.isOpen = false;
     this.#missingSince = undefined;
@@ -88,19 +88,19 @@ export class WriterDuty {
    * Records the last write before a clean shutdown. Any member that has that write may then bootstrap without this
    * member's volume.
    */
-  async stop(lease: Lease, running: Running, look: () => Promise<GroupStatus>): Promise<void> {
+  async stop(lease: Lease, running: Running, pollStatus: () => Promise<GroupStatus>): Promise<void> {
     if (await this.#isAnotherJoining()) return;
     if (!(await this.#gate.close(running.session, lease))) return;
     this.isOpen = false;
-    this.#followWrites(await look());
-    await this.#parts.keeper.change(
+    this.#followWrites(await pollStatus());
+    await this.#deps.keeper.change(
       { activity: 'final', position: this.#lastWrite.position ?? lease.position },
       { epoch: lease.epoch },
     );
   }
 
   #followWrites({ replicated: count, kept }: GroupStatus): void {
-    const now = this.#parts.clock();
+    const now = this.#deps.clock();
     const at = count === this.#lastWrite.count ? this.#lastWrite.at : now;
     if (now - at < TIMING.commit)
       this.#lastWrite = { count, at, position: kept === undefined ? null : positionText(kept) };
@@ -110,8 +110,8 @@ export class WriterDuty {
    * Revalidates the writer after it was frozen. Its server may rejoin the cluster before the agent learns of a
    * failover.
    */
-  async wake(lease: Lease, { session }: Running): Promise<void> {
-    const { self, server, log } = this.#parts;
+  async revalidate(lease: Lease, { session }: Running): Promise<void> {
+    const { self, server, log } = this.#deps;
     // It catches up even if it was replaced, because making it read-only while it is still joining could block all
     // writes.
     await session.run(CATCH_UP).catch((error: unknown) => {
@@ -121,27 +121,27 @@ export class WriterDuty {
       }
       throw error;
     });
-    this.isOpen = await this.#isOnlyOne(lease);
+    this.isOpen = await this.#isOnlyWriter(lease);
   }
 
-  /** @param look refreshes the server's status */
-  async tend(
+  /** @param pollStatus refreshes the server's status */
+  async reconcile(
     lease: Lease,
     running: Running,
     status: GroupStatus,
-    look: () => Promise<unknown>,
+    pollStatus: () => Promise<unknown>,
   ): Promise<void> {
-    const { self, log } = this.#parts;
+    const { self, log } = this.#deps;
     if (lease.primary !== self.id) {
-      if (this.isReached) await this.#giveWay(running);
-      else if (status.isSynced && (await this.#isFree(lease))) await this.#follow(lease);
+      if (this.isReachable) await this.#stepDown(running);
+      else if (status.isSynced && (await this.#isFree(lease))) await this.#takeOver(lease);
     } else if (this.isOpen) {
-      if (!(await this.#handOver(lease, running))) await this.#note(lease, running, status);
-    } else if (status.isSynced && (await this.#isOnlyOne(lease))) {
+      if (!(await this.#switchOver(lease, running))) await this.#recordProgress(lease, running, status);
+    } else if (status.isSynced && (await this.#isOnlyWriter(lease))) {
       await running.session.run(CATCH_UP);
       // Catching up lasts until the previous writer is evicted. The earlier status would expire just as the first
       // clients connect, and disconnect them.
-      await look();
+      await pollStatus();
       await this.#open(lease, running, status);
       log('is the primary and accepts writes');
     }
@@ -149,11 +149,11 @@ export class WriterDuty {
 
   /** Returns whether the writer is gone and this member may claim the lease. */
   async #isFree({ primary, state, standby }: Lease): Promise<boolean> {
-    const { others, self, ask, hasEnded, clock } = this.#parts;
+    const { others, self, fetchState, hasEnded, clock } = this.#deps;
     const writer = others.find(({ id }) => id === primary);
     const now = clock();
     const hasLeft = writer === undefined || state === 'released' || (await hasEnded(writer));
-    const isGone = hasLeft || this.#isLost(await ask(writer));
+    const isGone = hasLeft || this.#isLost(await fetchState(writer));
     this.#hasTimedOut = !hasLeft;
     if (!isGone) {
       this.#missingSince = undefined;
@@ -164,16 +164,16 @@ export class WriterDuty {
   }
 
   #isLost(state: MemberState | undefined): boolean {
-    const now = this.#parts.clock();
+    const now = this.#deps.clock();
     const { isPart = false, isSynced = false } = state?.galera ?? {};
     this.#behindSince = isSynced ? undefined : (this.#behindSince ?? now);
     const behindFor = now - (this.#behindSince ?? now);
-    return behindFor > this.#parts.keeper.stretch(isPart ? TIMING.behind : TIMING.silent);
+    return behindFor > this.#deps.keeper.stretch(isPart ? TIMING.behind : TIMING.silent);
   }
 
-  async #follow(lease: Lease): Promise<void> {
+  async #takeOver(lease: Lease): Promise<void> {
     const { epoch, primary, history } = lease;
-    const { keeper, self, log } = this.#parts;
+    const { keeper, self, log } = this.#deps;
     const backoff = this.#hasTimedOut ? keeper.backoff() : {};
     // A lease that was lost needs a new history.
     const next = { ...claimOf(self.id, epoch + 1), history: history ?? randomUUID(), ...backoff };
@@ -187,11 +187,11 @@ export class WriterDuty {
    * Returns whether no other member can still be reached as the writer, where clients would miss the writes made here.
    * A member in an unknown state may have taken over, unless this one can still update the lease.
    */
-  async #isOnlyOne(lease: Lease): Promise<boolean> {
-    const { others, ask, hasEnded, keeper } = this.#parts;
+  async #isOnlyWriter(lease: Lease): Promise<boolean> {
+    const { others, fetchState, hasEnded, keeper } = this.#deps;
     const roles = await Promise.all(
       others.map(async (other) => {
-        const [isOver, state] = await Promise.all([hasEnded(other), ask(other)]);
+        const [isOver, state] = await Promise.all([hasEnded(other), fetchState(other)]);
         return isOver ? 'ended' : state?.role;
       }),
     );
@@ -202,12 +202,12 @@ export class WriterDuty {
 
   /** Makes the server writable. It must already have applied all of the cluster's writes. */
   async #open(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
-    const { keeper } = this.#parts;
+    const { keeper } = this.#deps;
     await session.run('SET GLOBAL read_only = 0');
     this.isOpen = true;
-    this.isReached = true;
-    this.#notedAt = 0;
-    this.#openedAt = this.#parts.clock();
+    this.isReachable = true;
+    this.#recordedAt = 0;
+    this.#openedAt = this.#deps.clock();
     this.#lastWrite = { count: -1, at: 0, position: null };
     this.#gate.reset();
     const position = await keptPosition(session, status);
@@ -216,34 +216,34 @@ export class WriterDuty {
 
   /** Rejects writes before killing connections, so that every client has been told whether its write committed. */
   async #close({ session }: Running): Promise<void> {
-    const { admin, withdrawn } = this.#parts;
+    const { admin, withdrawn } = this.#deps;
     await session.run('SET GLOBAL read_only = 1');
     this.isOpen = false;
     await withdrawn();
     await end(session, await othersThan(session, [admin.user]));
-    this.isReached = false;
+    this.isReachable = false;
   }
 
   /**
    * Steps down after another member has taken over. A server that hangs while becoming read-only stops applying writes,
    * so it is killed and rejoins.
    */
-  async #giveWay(running: Running): Promise<void> {
-    const { server, log } = this.#parts;
+  async #stepDown(running: Running): Promise<void> {
+    const { server, log } = this.#deps;
     await this.#close(running).catch((error: unknown) => {
       log(`kills its server: it does not become read-only (${messageOf(error)})`, 'error');
       server.process.kill();
     });
   }
 
-  async #handOver(lease: Lease, running: Running): Promise<boolean> {
+  async #switchOver(lease: Lease, running: Running): Promise<boolean> {
     const { wanted, epoch, blocked } = lease;
-    const { self, others, ask, keeper, log } = this.#parts;
+    const { self, others, fetchState, keeper, log } = this.#deps;
     // The request is fulfilled. If it stayed, it would move the writer back here after the next failover.
     if (wanted === self.id) await keeper.change({ wanted: null }, { epoch });
     if (wanted === null) this.#gate.reset();
     if (wanted === null || wanted === self.id || blocked !== null) return false;
-    const states = await Promise.all(others.filter(({ id }) => id === wanted).map(ask));
+    const states = await Promise.all(others.filter(({ id }) => id === wanted).map(fetchState));
     if (!states.some((state) => state?.galera?.isSynced)) {
       if (await keeper.change({ wanted: null }, { epoch }))
         log(`can't switch over to ${wanted}: it is not synced`, 'warn');
@@ -264,22 +264,22 @@ export class WriterDuty {
 
   /** A server that is made read-only while another one joins can hang forever. */
   async #isAnotherJoining(): Promise<boolean> {
-    const { others, ask } = this.#parts;
-    return (await Promise.all(others.map(ask))).some(
+    const { others, fetchState } = this.#deps;
+    return (await Promise.all(others.map(fetchState))).some(
       (state) => state?.galera?.runs === true && !state.galera.isPart,
     );
   }
 
   /** Records the position and the standby in the lease. */
-  async #note(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
-    const { keeper, others, ask, clock } = this.#parts;
+  async #recordProgress(lease: Lease, { session }: Running, status: GroupStatus): Promise<void> {
+    const { keeper, others, fetchState, clock } = this.#deps;
     this.#followWrites(status);
     const activity = clock() - this.#lastWrite.at > TIMING.idle ? 'idle' : 'busy';
     // The lease must not go on saying idle while writes are taken.
     const isOutdated = activity === 'busy' && lease.activity !== 'busy';
-    if (!isOutdated && clock() - this.#notedAt < TIMING.note) return;
-    this.#notedAt = clock();
-    const states = await Promise.all(others.map(ask));
+    if (!isOutdated && clock() - this.#recordedAt < TIMING.note) return;
+    this.#recordedAt = clock();
+    const states = await Promise.all(others.map(fetchState));
     const synced = others.flatMap(({ id }, index) => {
       const { life = '', galera } = states[index] ?? {};
       return galera?.isSynced === true ? [{ id, life }] : [];

@@ -39,7 +39,7 @@ export class BlockedNotice {
     const [keeper, kind] = [this.#keeper, undecided.awaited ?? ('final' as const)];
     if (this.#since?.kind !== kind) this.#since = { kind, at: this.#clock() };
     // A primary that still updates the lease is alive, and only unreachable from this member.
-    const waited = Math.min(this.#clock() - this.#since.at, keeper.silentFor);
+    const waited = Math.min(this.#clock() - this.#since.at, keeper.unresponsiveFor);
     if (waited < keeper.stretch(PATIENCE[kind])) return;
     const text = blockedText(undecided, members, lease.history);
     if (text === this.text && lease.blocked !== null) return;

@@ -68,7 +68,7 @@ export function historyFile(folder: string): string {
 }
 
 export class AgentServer implements MemberServer {
-  readonly #parts: AgentServerParts;
+  readonly #deps: AgentServerParts;
   /** The certificate that the server has loaded. */
   #certificate: string | undefined;
   /** The cached report from the files, as of the server's start or their last write. */
@@ -79,21 +79,21 @@ export class AgentServer implements MemberServer {
   #damage: string | undefined;
   obstacle: string | undefined;
 
-  constructor(parts: AgentServerParts) {
-    this.#parts = parts;
+  constructor(deps: AgentServerParts) {
+    this.#deps = deps;
   }
 
   get isRunning(): boolean {
-    return isRunning(this.#parts.child.life);
+    return isRunning(this.#deps.child.life);
   }
 
   get ended(): Promise<void> {
-    return this.#parts.child.exited;
+    return this.#deps.child.exited;
   }
 
   async describe(): Promise<DataReport> {
     const stored = (this.isRunning ? this.#stored : undefined) ?? (await this.#read());
-    const damage = this.#damage ?? this.#parts.child.corruption ?? (await this.#swapped());
+    const damage = this.#damage ?? this.#deps.child.corruption ?? (await this.#swapped());
     return stored.hasData ? { ...stored, damage } : stored;
   }
 
@@ -112,7 +112,7 @@ export class AgentServer implements MemberServer {
   }
 
   async #systemTablespace(): Promise<string | undefined> {
-    const found = await stat(join(serverPaths(this.#parts.place.folder).data, 'ibdata1')).catch(
+    const found = await stat(join(serverPaths(this.#deps.place.folder).data, 'ibdata1')).catch(
       () => undefined,
     );
     return found && `${found.dev} ${found.ino}`;
@@ -120,7 +120,7 @@ export class AgentServer implements MemberServer {
 
   /** The stamp takes precedence over the history file, which is outside the data directory and may outlive it. */
   async #read(): Promise<DataReport> {
-    const { place, recordFile } = this.#parts;
+    const { place, recordFile } = this.#deps;
     const stored = await storedData(place.folder);
     const { hasData, stamp } = stored;
     const noted = await readIfThere(this.#history);
@@ -132,7 +132,7 @@ export class AgentServer implements MemberServer {
 
   acceptDamage(): void {
     [this.#damage, this.#failedStarts, this.obstacle] = [undefined, 0, undefined];
-    this.#parts.child.corruption = undefined;
+    this.#deps.child.corruption = undefined;
   }
 
   /**
@@ -147,7 +147,7 @@ export class AgentServer implements MemberServer {
   }
 
   async hasRoom(): Promise<boolean> {
-    const { free = Infinity } = (await volumeOf(this.#parts.place.folder)) ?? {};
+    const { free = Infinity } = (await volumeOf(this.#deps.place.folder)) ?? {};
     return free > LEAST_ROOM;
   }
 
@@ -168,13 +168,13 @@ export class AgentServer implements MemberServer {
   }
 
   async stamp(history: string, epoch: number): Promise<void> {
-    await writeStamp(this.#parts.place.folder, { history, epoch, isSingle: false });
+    await writeStamp(this.#deps.place.folder, { history, epoch, isSingle: false });
     this.#stored = await this.#read();
   }
 
   async start(as: Start['as'], life: string): Promise<void> {
-    const { supervisor, child, onStart, onStarted } = this.#parts;
-    const { folder } = this.#parts.place;
+    const { supervisor, child, onStart, onStarted } = this.#deps;
+    const { folder } = this.#deps.place;
     // A replica has only what a primary sent it, so truncating its binary log could drop acknowledged writes.
     const wasReplica = (await relayLogs(folder)).length > 0;
     const start = {
@@ -191,11 +191,11 @@ export class AgentServer implements MemberServer {
     this.#opened = { file: await this.#systemTablespace(), at: 0, isThere: true };
     this.#stored = await this.#read();
     await onStarted(child.pid ?? 0, start);
-    await this.#untilAnswer();
+    await this.#untilResponding();
   }
 
-  async #untilAnswer(): Promise<void> {
-    const { child, admin, signal } = this.#parts;
+  async #untilResponding(): Promise<void> {
+    const { child, admin, signal } = this.#deps;
     const isGalera = (await readIfThere(this.#history)) === GALERA;
     const limit = AbortSignal.any([signal, AbortSignal.timeout(START_TIMEOUT)]);
     for (;;) {
@@ -216,7 +216,7 @@ export class AgentServer implements MemberServer {
   }
 
   async #checkTables(): Promise<void> {
-    const session = await this.connect(await this.#parts.admin(), CHECK_TIMEOUT);
+    const session = await this.connect(await this.#deps.admin(), CHECK_TIMEOUT);
     [this.#failedStarts, this.obstacle] = [0, undefined];
     this.#damage = await brokenTable(session, () => performance.now()).finally(() => session.close());
   }
@@ -227,16 +227,16 @@ export class AgentServer implements MemberServer {
    * @returns whether there is a certificate
    */
   async #placeCertificate(): Promise<boolean> {
-    const certificate = await this.#parts.certificate();
+    const certificate = await this.#deps.certificate();
     if (certificate === undefined) return false;
-    await writeFileSafely(join(this.#parts.place.folder, GROUP_CERTIFICATE), certificate);
+    await writeFileSafely(join(this.#deps.place.folder, GROUP_CERTIFICATE), certificate);
     this.#certificate = certificate;
     return true;
   }
 
   /** Makes the running server reload the certificate if it has changed. */
   async followCertificate(): Promise<void> {
-    const { certificate, admin } = this.#parts;
+    const { certificate, admin } = this.#deps;
     const before = this.#certificate;
     if (!this.isRunning || (await certificate()) === before || !(await this.#placeCertificate())) return;
     try {
@@ -251,19 +251,19 @@ export class AgentServer implements MemberServer {
 
   /** Shuts the server down cleanly, or kills it if that takes too long. */
   shutDown(): Promise<void> {
-    return this.#parts.supervisor.stop(SHUTDOWN_TIMEOUT, this.#parts.signal);
+    return this.#deps.supervisor.stop(SHUTDOWN_TIMEOUT, this.#deps.signal);
   }
 
   kill(): void {
-    if (this.isRunning) this.#parts.child.signal('SIGKILL');
+    if (this.isRunning) this.#deps.child.signal('SIGKILL');
   }
 
   connect(account: Account, timeout: number): Promise<ServerSession> {
-    return ServerSession.open(this.#parts.socketPath, account, timeout);
+    return ServerSession.open(this.#deps.socketPath, account, timeout);
   }
 
   async replay(server: ServerSession): Promise<void> {
-    const { place, socketPath, admin } = this.#parts;
+    const { place, socketPath, admin } = this.#deps;
     await replayRelayLog(server, { ...place, socketPath, admin: await admin() });
     const before = await readIfThere(this.#boot);
     // MariaDB acknowledges a write before it syncs the relay log, so the tail of that log is lost if the host crashes.
@@ -273,13 +273,13 @@ export class AgentServer implements MemberServer {
   }
 
   async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
-    const { place, onReplace, signal } = this.#parts;
-    const look = async (copy: string): Promise<string> => {
+    const { place, onReplace, signal } = this.#deps;
+    const inspect = async (copy: string): Promise<string> => {
       const position = await copiedPosition(copy);
       if (![undefined, GALERA].includes(await readIfThere(this.#history))) await onReplace(member);
       return position;
     };
-    const position = await receiveCopy(member, place, { look, isRedundant }, signal);
+    const position = await receiveCopy(member, place, { inspect, isRedundant }, signal);
     this.acceptDamage();
     await writeFile(this.#copied, position, { mode: 0o600 });
   }
@@ -293,15 +293,15 @@ export class AgentServer implements MemberServer {
   }
 
   get #history(): string {
-    return historyFile(this.#parts.place.folder);
+    return historyFile(this.#deps.place.folder);
   }
 
   /** The file with the host's boot id from when the relay log was last known to be complete. */
   get #boot(): string {
-    return join(this.#parts.place.folder, 'relay-boot-id');
+    return join(this.#deps.place.folder, 'relay-boot-id');
   }
 
   get #copied(): string {
-    return join(this.#parts.place.folder, 'copied-at');
+    return join(this.#deps.place.folder, 'copied-at');
   }
 }

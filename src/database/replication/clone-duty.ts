@@ -29,7 +29,7 @@ interface Cloned {
 }
 
 export class CloneDuty {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   #due: { readonly failure: string | undefined; readonly isRedundant: boolean } = {
     failure: undefined,
     isRedundant: false,
@@ -39,12 +39,12 @@ export class CloneDuty {
   /** The last clone from the standby has failed. */
   #prefersPrimary = false;
 
-  constructor(parts: MemberParts) {
-    this.#parts = parts;
+  constructor(deps: MemberParts) {
+    this.#deps = deps;
   }
 
   get problem(): string | undefined {
-    const { keeper, clock } = this.#parts;
+    const { keeper, clock } = this.#deps;
     const { text, at = 0, epoch } = this.#refusal ?? {};
     return epoch === keeper.lease?.epoch && clock() - at < RETRY ? text : undefined;
   }
@@ -55,29 +55,29 @@ export class CloneDuty {
    * @param running the member's server, if it is running
    */
   async isDue(cause: string, lease: Lease, running?: Running): Promise<boolean> {
-    const { others, ask, server } = this.#parts;
+    const { others, fetchState, server } = this.#deps;
     const primary = others.find(({ id }) => id === lease.primary);
     if (lease.state !== 'active' || primary === undefined || this.problem !== undefined) return false;
-    const told = await ask(primary);
-    if (!isIntactPrimary(told)) return false;
+    const primaryState = await fetchState(primary);
+    if (!isIntactPrimary(primaryState)) return false;
     const { hasData, history } = await server.describe();
     this.#due = { failure: undefined, isRedundant: false };
     if (!hasData || history !== lease.history) return true;
     return this.#mayReplace(
       cause,
       lease,
-      running && (await this.#compare(running, primary, told.gtid, cause)),
+      running && (await this.#compare(running, primary, primaryState.gtid, cause)),
     );
   }
 
   /** Decides for data that belongs to this database. */
-  async #mayReplace(cause: string, lease: Lease, standing: Standing | undefined): Promise<boolean> {
-    if (standing === 'acknowledged') return this.#dispute(lease);
+  async #mayReplace(cause: string, lease: Lease, comparison: Standing | undefined): Promise<boolean> {
+    if (comparison === 'acknowledged') return this.#dispute(lease);
     // Errant transactions are different each time, so they never count as a repeated failure.
-    const failure = standing === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
-    if (this.#isInVain(failure, lease)) return this.#refuse(cause, lease);
-    this.#parts.log(`its data needs a re-clone (${cause}): it is copied anew`, 'warn');
-    this.#due = { failure, isRedundant: standing === 'behind' && cause.startsWith(PURGED) };
+    const failure = comparison === 'errant' ? undefined : cause.replaceAll(/\d+/g, '');
+    if (this.#isRepeatedFailure(failure, lease)) return this.#refuse(cause, lease);
+    this.#deps.log(`its data needs a re-clone (${cause}): it is copied anew`, 'warn');
+    this.#due = { failure, isRedundant: comparison === 'behind' && cause.startsWith(PURGED) };
     return true;
   }
 
@@ -91,36 +91,36 @@ export class CloneDuty {
     reached: string | undefined,
     cause: string,
   ): Promise<Standing> {
-    const { order, self, logged } = this.#parts;
+    const { order, self, logged } = this.#deps;
     const own = await appliedPosition(session);
     const serverId = order.indexOf(self.id) + 1;
-    const comparison = { serverId, logged: await logged(primary) };
-    const isAhead = own !== '' && (sequenceOf(own) > sequenceOf(reached) || isUnshared(own, comparison));
+    const logState = { serverId, logged: await logged(primary) };
+    const isAhead = own !== '' && (sequenceOf(own) > sequenceOf(reached) || isUnshared(own, logState));
     if (!isAhead && cause !== FORKED) return 'behind';
     return writerOf(own) === serverId ? 'errant' : 'acknowledged';
   }
 
   /** Revokes the primary's lease, so that all members stop and wait for the operator. */
   async #dispute(lease: Lease): Promise<false> {
-    const { keeper, log } = this.#parts;
+    const { keeper, log } = this.#deps;
     const stop = { primary: null, state: 'released', standby: null, wanted: null, disputed: true } as const;
     if (await keeper.change(stop, lease))
       log(`has acknowledged writes that ${lease.primary ?? ''} lacks, and revokes its lease`, 'error');
     return false;
   }
 
-  #isInVain(failure: string | undefined, { epoch }: Lease): boolean {
+  #isRepeatedFailure(failure: string | undefined, { epoch }: Lease): boolean {
     const last = this.#last;
     return (
       last !== undefined &&
       last.failure === failure &&
       last.epoch === epoch &&
-      this.#parts.clock() - last.at < FRESH
+      this.#deps.clock() - last.at < FRESH
     );
   }
 
   #refuse(cause: string, { epoch }: Lease): false {
-    const { log, clock } = this.#parts;
+    const { log, clock } = this.#deps;
     const text =
       `a fresh clone has failed in the same way, so it is not cloned again: ${cause}. ` +
       'Fix the cause at the primary and restart this member, or it tries again in an hour';
@@ -134,7 +134,7 @@ export class CloneDuty {
    * and the standby keeps running through a failover.
    */
   async clone(): Promise<void> {
-    const { keeper, others, server, log, clock } = this.#parts;
+    const { keeper, others, server, log, clock } = this.#deps;
     const { primary, standby, history = null } = keeper.lease ?? {};
     const donors = this.#prefersPrimary ? [primary] : [standby?.id, primary];
     const [donor] = donors.flatMap((wanted) => others.filter(({ id }) => id === wanted));

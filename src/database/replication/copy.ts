@@ -65,7 +65,7 @@ export async function sendCopy(
 
 export interface Cloning<T> {
   /** Inspects the clone before it replaces the data. */
-  readonly look: (folder: string) => Promise<T>;
+  readonly inspect: (folder: string) => Promise<T>;
   /** The donor is known to have every transaction of the former data. */
   readonly isRedundant: boolean;
 }
@@ -74,7 +74,7 @@ export interface Cloning<T> {
 export async function receiveCopy<T>(
   member: MemberAddress,
   place: CopyPlace,
-  { look, isRedundant }: Cloning<T>,
+  { inspect, isRedundant }: Cloning<T>,
   signal: AbortSignal,
 ): Promise<T> {
   const { folder, requestCopy } = place;
@@ -92,7 +92,7 @@ export async function receiveCopy<T>(
       throw error;
     });
     await startTool(['mariadb-backup', '--prepare', `--target-dir=${unfinished}`], place, signal).done;
-    const seen = await look(unfinished);
+    const seen = await inspect(unfinished);
     await keepReplaced(data, isRedundant);
     await rename(unfinished, data);
     return seen;

@@ -24,7 +24,7 @@ export interface MemberParts {
   /** Returns a member's state, or undefined if its agent does not respond in time. */
   readonly inspect: (member: MemberAddress) => Promise<MemberState | undefined>;
   /** Like `inspect`, but also returns undefined if the member has no running server. */
-  readonly ask: (member: MemberAddress) => Promise<MemberState | undefined>;
+  readonly fetchState: (member: MemberAddress) => Promise<MemberState | undefined>;
   /**
    * Returns the last GTID of each writer that a member's server has.
    * @throws if the member does not respond

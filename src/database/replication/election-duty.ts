@@ -30,19 +30,19 @@ export interface Won {
 }
 
 export class ElectionDuty {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   readonly #own: () => Promise<MemberState>;
   readonly #notice: BlockedNotice;
   #heldAt = -Infinity;
 
-  constructor(parts: MemberParts, own: () => Promise<MemberState>) {
-    this.#parts = parts;
+  constructor(deps: MemberParts, own: () => Promise<MemberState>) {
+    this.#deps = deps;
     this.#own = own;
-    this.#notice = new BlockedNotice(parts.keeper, parts.clock);
+    this.#notice = new BlockedNotice(deps.keeper, deps.clock);
   }
 
   get problem(): string | undefined {
-    return this.#parts.keeper.lease?.blocked === null ? undefined : this.#notice.text;
+    return this.#deps.keeper.lease?.blocked === null ? undefined : this.#notice.text;
   }
 
   /** Called when there is a primary. */
@@ -52,9 +52,10 @@ export class ElectionDuty {
 
   /** Returns whether the lease names another member, and that member confirms that it is the primary. */
   async isLed({ state, primary }: Lease): Promise<boolean> {
-    const { others, ask } = this.#parts;
+    const { others, fetchState } = this.#deps;
     const leader = others.find(({ id }) => id === primary);
-    const isLed = state === 'active' && leader !== undefined && (await ask(leader))?.role === 'primary';
+    const isLed =
+      state === 'active' && leader !== undefined && (await fetchState(leader))?.role === 'primary';
     if (isLed) this.rest();
     return isLed;
   }
@@ -64,7 +65,7 @@ export class ElectionDuty {
    * @param hasSwitchedOver this member was the primary and released the lease with its server still running
    */
   async hold(lease: Lease, hasSwitchedOver: boolean): Promise<Won | undefined> {
-    const { order, self, keeper, clock } = this.#parts;
+    const { order, self, keeper, clock } = this.#deps;
     if (clock() - this.#heldAt < keeper.relax(TIMING.poll)) return undefined;
     const states = await Promise.all(order.map((id) => this.#stateOf(id)));
     this.#heldAt = clock();
@@ -82,7 +83,7 @@ export class ElectionDuty {
   }
 
   #won(isNew: boolean, lease: Lease, members: readonly Reported[]): Won {
-    const { id } = this.#parts.self;
+    const { id } = this.#deps.self;
     const epoch = nextEpoch(lease, members);
     const history = members.find((member) => member.id === id)?.data?.history ?? lease.history;
     // A new history runs without semi-synchronous replication until another member has cloned it.
@@ -101,7 +102,7 @@ export class ElectionDuty {
     const before = this.#notice.text;
     await this.#notice.raise(...notice);
     if (this.#notice.text !== undefined && this.#notice.text !== before)
-      this.#parts.log(this.#notice.text, 'error');
+      this.#deps.log(this.#notice.text, 'error');
   }
 
   /**
@@ -109,9 +110,9 @@ export class ElectionDuty {
    * a rolled-back lease.
    */
   #isTime(lease: Lease, states: readonly (MemberState | undefined)[], hasSwitchedOver: boolean): boolean {
-    const { keeper } = this.#parts;
+    const { keeper } = this.#deps;
     const grace = keeper.stretch(hasSwitchedOver ? TIMING.switchover : TIMING.grace);
-    if (keeper.silentFor > grace) return true;
+    if (keeper.unresponsiveFor > grace) return true;
     const hasStandby = states.some(
       (state) => state?.life !== undefined && state.life === lease.standby?.life,
     );
@@ -123,7 +124,7 @@ export class ElectionDuty {
   }
 
   async #stateOf(id: string): Promise<MemberState | undefined> {
-    const { others, inspect } = this.#parts;
+    const { others, inspect } = this.#deps;
     const other = others.find((member) => member.id === id);
     return other === undefined ? this.#own() : inspect(other);
   }

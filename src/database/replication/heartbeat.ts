@@ -22,9 +22,9 @@ const SWEEP = `DELETE FROM ${HEARTBEAT_TABLE} WHERE id < (SELECT MAX(id) - ${KEP
  * Writes heartbeats while `isOpen` and this member holds the lease. It pauses without a standby, since they would only
  * block.
  */
-export async function beat(parts: MemberParts, isOpen: () => boolean, signal: AbortSignal): Promise<void> {
-  const { keeper } = parts;
-  const heart = new Heart(parts);
+export async function beat(deps: MemberParts, isOpen: () => boolean, signal: AbortSignal): Promise<void> {
+  const { keeper } = deps;
+  const heart = new Heart(deps);
   while (!signal.aborted) {
     await sleep(Math.min(keeper.relax(INTERVAL), keeper.term / 6), signal);
     const epoch = keeper.held;
@@ -35,16 +35,16 @@ export async function beat(parts: MemberParts, isOpen: () => boolean, signal: Ab
 }
 
 class Heart {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   #session: ServerSession | undefined;
   #beats = 0;
 
-  constructor(parts: MemberParts) {
-    this.#parts = parts;
+  constructor(deps: MemberParts) {
+    this.#deps = deps;
   }
 
   async beat(epoch: number): Promise<void> {
-    const { server, heartbeat, keeper, clock } = this.#parts;
+    const { server, heartbeat, keeper, clock } = this.#deps;
     const since = clock();
     try {
       this.#session ??= await server.connect(heartbeat, keeper.stretch(TIMEOUT));

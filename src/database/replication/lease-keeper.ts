@@ -55,7 +55,7 @@ export interface KeeperParts {
 }
 
 export class LeaseKeeper {
-  readonly #parts: KeeperParts;
+  readonly #deps: KeeperParts;
   readonly #delay = new SchedulingDelay();
   #lease: Lease | undefined;
   #aliveAt = 0;
@@ -67,9 +67,9 @@ export class LeaseKeeper {
   #lostSince: number | undefined;
   readonly #waiting = new Set<() => void>();
 
-  constructor(parts: KeeperParts) {
-    this.#parts = parts;
-    this.#aliveAt = parts.clock();
+  constructor(deps: KeeperParts) {
+    this.#deps = deps;
+    this.#aliveAt = deps.clock();
   }
 
   /**
@@ -77,8 +77,8 @@ export class LeaseKeeper {
    * topology.
    */
   get lease(): Lease | undefined {
-    const { topology = this.#parts.topology } = this;
-    return topology === this.#parts.topology ? this.#lease : undefined;
+    const { topology = this.#deps.topology } = this;
+    return topology === this.#deps.topology ? this.#lease : undefined;
   }
 
   /** Resolves when the lease changes, or after `within` ms. */
@@ -103,7 +103,7 @@ export class LeaseKeeper {
 
   /** Whether this member may have become the primary through a write that got no response. */
   get mayHaveClaimed(): boolean {
-    return this.#unanswered?.change.primary === this.#parts.self;
+    return this.#unanswered?.change.primary === this.#deps.self;
   }
 
   /** The epoch in which this member holds the lease. */
@@ -113,17 +113,17 @@ export class LeaseKeeper {
 
   /** How many ms the primary may still serve without a renewal. It is negative once the lease has expired. */
   get validFor(): number {
-    return this.#validUntil - this.#parts.clock();
+    return this.#validUntil - this.#deps.clock();
   }
 
   /** How long a renewal is valid, in ms. */
   get term(): number {
-    return FENCE * (this.#lease?.timeouts?.current ?? this.#parts.baseTimeout);
+    return FENCE * (this.#lease?.timeouts?.current ?? this.#deps.baseTimeout);
   }
 
   /** The time since the primary's last sign of life, in ms. */
-  get silentFor(): number {
-    return this.#parts.clock() - this.#aliveAt;
+  get unresponsiveFor(): number {
+    return this.#deps.clock() - this.#aliveAt;
   }
 
   /**
@@ -136,7 +136,7 @@ export class LeaseKeeper {
 
   /** Returns the timeouts for this host's current load and this many consecutive failovers. */
   timeoutsAfter(failovers: number): Timeouts {
-    return timeoutsFor(this.#parts.baseTimeout, failovers, this.#delay.recent);
+    return timeoutsFor(this.#deps.baseTimeout, failovers, this.#delay.recent);
   }
 
   /** Returns the lease change that counts a failover from an unresponsive primary. */
@@ -156,7 +156,7 @@ export class LeaseKeeper {
 
   /** Watches the store until the signal is aborted. */
   async follow(signal: AbortSignal): Promise<void> {
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     const measuring = this.#measureDelay(signal);
     while (!signal.aborted) {
       try {
@@ -174,7 +174,7 @@ export class LeaseKeeper {
   }
 
   async #measureDelay(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     while (!signal.aborted) {
       const due = clock() + TICK;
       await sleep(TICK, signal);
@@ -184,7 +184,7 @@ export class LeaseKeeper {
 
   /** A lease that was lost or rolled back is restored by its holder, which alone knows the latest one for certain. */
   async #compare(found: Lease, signal: AbortSignal): Promise<void> {
-    const { store, self, clock } = this.#parts;
+    const { store, self, clock } = this.#deps;
     const known = this.#lease;
     if (known === undefined || !isOlder(found, known)) {
       this.#lostSince = undefined;
@@ -209,15 +209,15 @@ export class LeaseKeeper {
     const before = this.lease;
     if (before === undefined || !isBasis(basis, before)) return false;
     // A renewal counts from before the request was sent.
-    const asked = this.#parts.clock();
+    const asked = this.#deps.clock();
     // The store may apply the change before the response arrives.
     const pending = { version: before.version, change: { ...this.#unanswered?.change, ...change } };
     if (change.standby !== undefined) this.#unanswered = pending;
     try {
       const never = new AbortController().signal;
-      const { isDone, lease } = await this.#parts.store.change(
+      const { isDone, lease } = await this.#deps.store.change(
         before,
-        { topology: this.#parts.topology, ...change },
+        { topology: this.#deps.topology, ...change },
         this.#limit(never),
       );
       this.#see(lease);
@@ -248,17 +248,17 @@ export class LeaseKeeper {
   }
 
   /** Records a sign of life from the primary. */
-  heardOfPrimary(at: number): void {
+  sawPrimaryAlive(at: number): void {
     this.#aliveAt = Math.max(this.#aliveAt, at);
   }
 
   /** Gives up the lease locally, because the server has exited or is about to. */
-  letGo(): void {
+  dropHold(): void {
     this.#held = undefined;
   }
 
   #take(lease: Lease, asked: number): void {
-    const isMine = lease.primary === this.#parts.self && lease.state !== 'released';
+    const isMine = lease.primary === this.#deps.self && lease.state !== 'released';
     this.#held = isMine ? lease.epoch : undefined;
     // Only a write that the standby counts as a sign of life is a renewal.
     if (this.#aliveAt >= asked) this.#validUntil = asked + this.term;
@@ -267,7 +267,7 @@ export class LeaseKeeper {
   #see(lease: Lease): void {
     const before = this.#lease;
     if (before !== undefined && (lease.version === before.version || isOlder(lease, before))) return;
-    if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#parts.clock();
+    if (before === undefined || showsLife(before, lease)) this.#aliveAt = this.#deps.clock();
     if (lease.version > (this.#unanswered?.version ?? Infinity)) this.#unanswered = undefined;
     this.#lease = lease;
     for (const wake of this.#waiting) wake();

@@ -84,7 +84,7 @@ export interface GaleraState {
 /** Manages a member's server, and decides with the other members which one accepts writes. */
 export interface Tending {
   /** Whether the proxies should route writes here. */
-  readonly takesWrites: boolean;
+  readonly acceptsWrites: boolean;
   /** Whether its data is verified, so that other members may clone it. */
   readonly mayDonate: boolean;
   state(): Promise<MemberState>;

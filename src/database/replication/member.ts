@@ -37,7 +37,7 @@ const TIMING = {
 } as const;
 
 export class Member implements Tending {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   readonly #primary: PrimaryDuty;
   readonly #replica: ReplicaDuty;
   readonly #standby: StandbyDuty;
@@ -57,13 +57,13 @@ export class Member implements Tending {
   #startsAt = 0;
   #problem: string | undefined;
 
-  constructor(parts: MemberParts) {
-    this.#parts = parts;
-    this.#primary = new PrimaryDuty(parts);
-    this.#replica = new ReplicaDuty(parts);
-    this.#standby = new StandbyDuty(parts, this.#replica);
-    this.#election = new ElectionDuty(parts, () => this.state());
-    this.#clone = new CloneDuty(parts);
+  constructor(deps: MemberParts) {
+    this.#deps = deps;
+    this.#primary = new PrimaryDuty(deps);
+    this.#replica = new ReplicaDuty(deps);
+    this.#standby = new StandbyDuty(deps, this.#replica);
+    this.#election = new ElectionDuty(deps, () => this.state());
+    this.#clone = new CloneDuty(deps);
   }
 
   /**
@@ -71,32 +71,32 @@ export class Member implements Tending {
    * connections, and no write is acknowledged once its standby has stopped receiving. Without a standby, no other
    * member can have taken over.
    */
-  get takesWrites(): boolean {
+  get acceptsWrites(): boolean {
     return this.#mayServe && !this.#primary.isClosed;
   }
 
   get #mayServe(): boolean {
-    const { keeper } = this.#parts;
+    const { keeper } = this.#deps;
     return this.#isPrimary && (keeper.validFor > 0 || !keeper.hasStandby);
   }
 
   get #isPrimary(): boolean {
-    const { keeper, server, self } = this.#parts;
+    const { keeper, server, self } = this.#deps;
     const { lease, held } = keeper;
     return this.#isOpen && server.isRunning && lease?.primary === self.id && lease.epoch === held;
   }
 
   get mayDonate(): boolean {
-    const { lease } = this.#parts.keeper;
+    const { lease } = this.#deps.keeper;
     const life = this.#running?.life;
     return this.#isPrimary || (lease !== undefined && life !== undefined && isStandby(lease, life));
   }
 
   async state(): Promise<MemberState> {
-    const { node, server } = this.#parts;
+    const { node, server } = this.#deps;
     const running = server.isRunning ? this.#running : undefined;
     const stored = await server.describe();
-    const problem = this.#trouble ?? stored.damage;
+    const problem = this.#currentProblem ?? stored.damage;
     if (running === undefined) return { role: 'down', problem, node, data: this.#withoutServer(stored) };
     const { session, life } = running;
     const gtid = await appliedPosition(session).catch(() => undefined);
@@ -108,7 +108,7 @@ export class Member implements Tending {
     return { ...about, ...replicating, role: 'replica', data: { ...stored, ...data } };
   }
 
-  get #trouble(): string | undefined {
+  get #currentProblem(): string | undefined {
     const { divergence, problem } = this.#replica;
     return this.#problem ?? this.#election.problem ?? this.#clone.problem ?? divergence ?? problem;
   }
@@ -119,28 +119,28 @@ export class Member implements Tending {
 
   /** Runs until the signal is aborted, and leaves the server running. */
   async run(signal: AbortSignal): Promise<void> {
-    const { keeper, clock } = this.#parts;
+    const { keeper, clock } = this.#deps;
     this.#downSince = clock();
     const serving = (): Running | undefined => (this.#isPrimary ? this.#running : undefined);
     const others = [
       keeper.follow(signal),
       this.#renew(signal),
-      beat(this.#parts, () => this.#isOpen, signal),
-      new PrimaryReport(this.#parts).run(serving, signal),
+      beat(this.#deps, () => this.#isOpen, signal),
+      new PrimaryReport(this.#deps).run(serving, signal),
     ];
     while (!signal.aborted) {
       this.#stuckFor = 0;
-      await this.#round().catch((error: unknown) => this.#failed(error));
+      await this.#reconcile().catch((error: unknown) => this.#failed(error));
       await sleep(keeper.relax(TIMING.round), signal);
     }
     await Promise.all(others);
   }
 
-  async #round(): Promise<void> {
-    const { keeper, server, clock } = this.#parts;
+  async #reconcile(): Promise<void> {
+    const { keeper, server, clock } = this.#deps;
     const { lease } = keeper;
     if (lease === undefined) return;
-    if (this.#running !== undefined && !server.isRunning) this.#ended();
+    if (this.#running !== undefined && !server.isRunning) this.#onExited();
     if (this.#isOpen && this.#running !== undefined) await this.#asPrimary(lease, this.#running);
     else await this.#asOther(lease);
     if (clock() >= this.#startsAt) this.#problem = undefined;
@@ -148,7 +148,7 @@ export class Member implements Tending {
 
   /** Reconciles a member that is not writable. */
   async #asOther(lease: Lease): Promise<void> {
-    const isNamed = lease.primary === this.#parts.self.id && lease.state !== 'released';
+    const isNamed = lease.primary === this.#deps.self.id && lease.state !== 'released';
     if (isNamed && lease.epoch === this.#claimed) await this.#open(lease);
     else if (isNamed && !isOpening(lease)) await this.#release(lease);
     else if (this.#running === undefined) await this.#begin(lease);
@@ -156,7 +156,7 @@ export class Member implements Tending {
   }
 
   async #asPrimary(lease: Lease, running: Running): Promise<void> {
-    const { keeper, self, server } = this.#parts;
+    const { keeper, self, server } = this.#deps;
     if (!this.#isPrimary) return this.#kill('kills its server: it no longer holds the lease');
     const { damage } = await server.describe();
     if (damage !== undefined && (await this.#hasSuccessor(lease)))
@@ -164,28 +164,28 @@ export class Member implements Tending {
     // The request is fulfilled. If it stayed, it would move the primary back here after the next failover.
     if (lease.wanted === self.id) await keeper.change({ wanted: null }, lease);
     const isAsked = lease.wanted !== null && lease.wanted !== self.id && lease.blocked === null;
-    if (isAsked && (await this.#primary.handOver(lease, running))) {
+    if (isAsked && (await this.#primary.switchOver(lease, running))) {
       this.#isOpen = false;
       this.#claimed = undefined;
       this.#replica.begin({ hasAll: true });
-    } else await this.#primary.tend(lease, running);
+    } else await this.#primary.reconcile(lease, running);
   }
 
   /**
    * Releases the lease because the server that held it has stopped, so that a running standby can take over at once.
    */
   async #release(lease: Lease): Promise<void> {
-    const { keeper } = this.#parts;
+    const { keeper } = this.#deps;
     const hung = this.#hasHung ? keeper.backoff() : {};
     if (await keeper.change({ state: 'released', ...hung }, lease)) this.#hasHung = false;
   }
 
   async #asReplica(lease: Lease, running: Running): Promise<void> {
-    const stored = await this.#parts.server.describe();
+    const stored = await this.#deps.server.describe();
     if (await this.#standby.watch(lease, running, stored.damage)) return this.#takeOver(lease, running);
     const isActive = lease.state === 'active';
     if (isActive && isOf(lease, stored) && this.#standby.mayReceive)
-      await this.#replica.tend(lease, running, stored);
+      await this.#replica.reconcile(lease, running, stored);
     const cause = faultOf(lease, stored) ?? this.#replica.divergence;
     if (cause !== undefined && (await this.#clone.isDue(cause, lease, running))) await this.#replaceData();
     else if (isActive && this.#replica.isReceiving) this.#election.rest();
@@ -199,7 +199,7 @@ export class Member implements Tending {
   }
 
   async #elect(lease: Lease, running: Running | undefined): Promise<void> {
-    const { keeper, log } = this.#parts;
+    const { keeper, log } = this.#deps;
     const won = await this.#election.hold(lease, this.#replica.hasAll);
     if (won === undefined) return;
     const position = running && (await this.#replica.drain(running));
@@ -220,7 +220,7 @@ export class Member implements Tending {
 
   /** Reconciles a member that has no running server. */
   async #begin(lease: Lease): Promise<void> {
-    const { server, clock } = this.#parts;
+    const { server, clock } = this.#deps;
     const stored = await server.describe();
     const isLed = await this.#election.isLed(lease);
     if (clock() < this.#startsAt) return;
@@ -234,7 +234,7 @@ export class Member implements Tending {
    * Joins as a replica. The primary has every acknowledged write, so this server may discard its unacknowledged ones.
    */
   async #join(lease: Lease, stored: DataReport): Promise<void> {
-    const cause = faultOf(lease, stored) ?? this.#parts.server.obstacle;
+    const cause = faultOf(lease, stored) ?? this.#deps.server.obstacle;
     if (cause !== undefined && (await this.#clone.isDue(cause, lease))) await this.#replaceData();
     else if (cause === undefined || (isOf(lease, stored) && this.#clone.problem !== undefined))
       await this.#start('replica');
@@ -245,28 +245,28 @@ export class Member implements Tending {
    * clone if another member wins, so it lets a failover that is under way finish first.
    */
   async #isElectionDue({ state, primary, standby }: Lease): Promise<boolean> {
-    const { keeper, self, others, inspect, clock } = this.#parts;
-    const waited = Math.min(keeper.silentFor, clock() - this.#downSince);
+    const { keeper, self, others, inspect, clock } = this.#deps;
+    const waited = Math.min(keeper.unresponsiveFor, clock() - this.#downSince);
     if (waited > keeper.stretch(TIMING.failover)) return true;
     if (state !== 'released') return false;
     const successor = others.find(({ id }) => id === standby?.id);
     if (primary !== self.id || successor === undefined) return true;
-    const told = await inspect(successor);
-    return told !== undefined && told.life !== standby?.life;
+    const successorState = await inspect(successor);
+    return successorState !== undefined && successorState.life !== standby?.life;
   }
 
   async #replaceData(): Promise<void> {
-    const { server, clock } = this.#parts;
+    const { server, clock } = this.#deps;
     server.kill();
     await server.ended;
-    this.#ended();
+    this.#onExited();
     this.#startsAt = clock() + TIMING.clone;
     await this.#clone.clone();
     [this.#failures, this.#startsAt] = [0, 0];
   }
 
   async #start(as: 'primary' | 'replica'): Promise<Running> {
-    const { server, admin, withdrawn, log, clock } = this.#parts;
+    const { server, admin, withdrawn, log, clock } = this.#deps;
     const life = randomUUID().slice(0, 8);
     // No proxy can be routing to a database that has never existed.
     if ((await server.describe()).hasData) await withdrawn();
@@ -283,7 +283,7 @@ export class Member implements Tending {
   }
 
   async #openNow(): Promise<void> {
-    const { lease } = this.#parts.keeper;
+    const { lease } = this.#deps.keeper;
     if (lease !== undefined && lease.epoch === this.#claimed) await this.#open(lease);
   }
 
@@ -292,7 +292,7 @@ export class Member implements Tending {
    * before the first write.
    */
   async #open(lease: Lease): Promise<void> {
-    const { keeper, server, log } = this.#parts;
+    const { keeper, server, log } = this.#deps;
     const { epoch, history, alone, branches } = lease;
     // The response to its claim may have been lost.
     if (keeper.held !== epoch && !(await keeper.change({ renewals: lease.renewals + 1 }, lease))) return;
@@ -305,7 +305,7 @@ export class Member implements Tending {
     if (!hasPosition) return;
     await beginBranch(session, branches);
     await open(session, { alone });
-    await allowOnly(session, replicaAccounts(this.#parts), replicaAccounts(this.#parts));
+    await allowOnly(session, replicaAccounts(this.#deps), replicaAccounts(this.#deps));
     this.#primary.begin();
     this.#replica.begin();
     this.#election.rest();
@@ -314,9 +314,9 @@ export class Member implements Tending {
     if (await keeper.insist({ state: 'active' }, { epoch })) log('is the primary and accepts writes');
   }
 
-  #ended(): void {
-    const { keeper, clock } = this.#parts;
-    keeper.letGo();
+  #onExited(): void {
+    const { keeper, clock } = this.#deps;
+    keeper.dropHold();
     this.#running?.session.close();
     this.#running = undefined;
     this.#claimed = undefined;
@@ -327,7 +327,7 @@ export class Member implements Tending {
 
   /** Renews the lease through the store whenever the standby's acknowledgements do not renew it. */
   async #renew(signal: AbortSignal): Promise<void> {
-    const { keeper } = this.#parts;
+    const { keeper } = this.#deps;
     while (!signal.aborted) {
       await sleep(TIMING.renewal, signal);
       this.#stuckFor += TIMING.renewal;
@@ -338,7 +338,7 @@ export class Member implements Tending {
   }
 
   async #keepLease(held: number, lease: Lease): Promise<void> {
-    const { keeper, self } = this.#parts;
+    const { keeper, self } = this.#deps;
     if (lease.epoch !== held || lease.primary !== self.id)
       this.#kill('kills its server: another member is the primary');
     else if (await this.#isToBeReplaced(lease)) {
@@ -349,21 +349,21 @@ export class Member implements Tending {
   }
 
   async #isToBeReplaced(lease: Lease): Promise<boolean> {
-    const hangs = (): boolean => this.#isOpen && this.#stuckFor > this.#parts.keeper.stretch(TIMING.hang);
+    const hangs = (): boolean => this.#isOpen && this.#stuckFor > this.#deps.keeper.stretch(TIMING.hang);
     return hangs() && (await this.#hasSuccessor(lease)) && hangs();
   }
 
   /** A primary is killed only when the standby is there to replace it. */
   async #hasSuccessor({ standby }: Lease): Promise<boolean> {
-    const { others, ask } = this.#parts;
+    const { others, fetchState } = this.#deps;
     const successor = others.find(({ id }) => id === standby?.id);
-    const state = successor && (await ask(successor));
+    const state = successor && (await fetchState(successor));
     return state !== undefined && state.life === standby?.life && state.data?.damage === undefined;
   }
 
   #kill(message: string): void {
-    const { keeper, server, log } = this.#parts;
-    keeper.letGo();
+    const { keeper, server, log } = this.#deps;
+    keeper.dropHold();
     this.#claimed = undefined;
     // The process takes a moment to exit, so it may already have been killed.
     if (this.#running !== undefined && this.#killed === this.#running) return;
@@ -374,17 +374,17 @@ export class Member implements Tending {
 
   #failed(error: unknown): void {
     const problem = messageOf(error);
-    if (problem !== this.#problem) this.#parts.log(problem, 'warn');
+    if (problem !== this.#problem) this.#deps.log(problem, 'warn');
     this.#problem = problem;
     if (this.#running !== undefined) return void this.#reconnect(this.#running);
     // A start has failed, so whatever was claimed for it has to be decided again.
-    this.#parts.server.kill();
-    this.#ended();
+    this.#deps.server.kill();
+    this.#onExited();
   }
 
   /** Reopens the admin connection, which does not reconnect by itself. */
   async #reconnect(running: Running): Promise<void> {
-    const { server, admin } = this.#parts;
+    const { server, admin } = this.#deps;
     if (!server.isRunning) return;
     running.session.close();
     const session = await server.connect(admin, TIMING.answer).catch(() => undefined);

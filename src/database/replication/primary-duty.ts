@@ -51,7 +51,7 @@ interface Candidate {
 }
 
 export class PrimaryDuty {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   readonly #gate: SwitchoverGate;
   #given = -1;
   #givenAt = 0;
@@ -59,55 +59,55 @@ export class PrimaryDuty {
    * When writes last made progress, when the last extra heartbeat was sent, and since when the standby has been
    * failing.
    */
-  #movedAt = 0;
+  #progressedAt = 0;
   #nudgedAt = 0;
   #lackingSince: number | undefined;
   /** When the current switchover request was first seen. */
-  #askedSince: number | undefined;
+  #requestedSince: number | undefined;
   /** The primary has stopped accepting writes for a switchover. */
   isClosed = false;
   /** When the standby was dismissed to make room for the switchover target. */
   #expectedSince: number | undefined;
 
-  constructor(parts: MemberParts) {
-    this.#parts = parts;
-    this.#gate = new SwitchoverGate(parts.keeper, parts.clock);
+  constructor(deps: MemberParts) {
+    this.#deps = deps;
+    this.#gate = new SwitchoverGate(deps.keeper, deps.clock);
   }
 
   /** Resets the state when this member starts to accept writes. */
   begin(): void {
-    this.#movedAt = this.#parts.clock();
+    this.#progressedAt = this.#deps.clock();
     this.#nudgedAt = 0;
     this.#lackingSince = undefined;
-    this.#askedSince = undefined;
+    this.#requestedSince = undefined;
     this.#gate.reset();
     this.isClosed = false;
     this.#expectedSince = undefined;
   }
 
-  async tend(lease: Lease, running: Running): Promise<void> {
-    const now = this.#parts.clock();
+  async reconcile(lease: Lease, running: Running): Promise<void> {
+    const now = this.#deps.clock();
     if (lease.wanted === null) {
-      this.#askedSince = undefined;
+      this.#requestedSince = undefined;
       this.#gate.reset();
     }
     const waiting = await acknowledgements(running.session);
-    this.#free(waiting, now);
+    this.#releaseStuckWrites(waiting, now);
     if (lease.standby === null) {
-      await this.#name(lease, running);
+      await this.#chooseStandby(lease, running);
       await this.#writeAlone(lease, waiting, running);
-    } else if (await this.#lacks(lease.standby, running, now))
+    } else if (await this.#isStandbyFailing(lease.standby, running, now))
       await this.#dismiss(lease, running, 'it does not acknowledge writes');
     // No write is waiting, yet no heartbeat is acknowledged. The disk may be full, so that heartbeats fail.
-    else if (now - this.#givenAt > this.#limit('stall')) await this.#endWhenFull();
+    else if (now - this.#givenAt > this.#limit('stall')) await this.#killIfDiskFull();
   }
 
   /**
    * Kills the server if its disk is full.
    * @returns whether it was killed
    */
-  async #endWhenFull(): Promise<boolean> {
-    const { server, log } = this.#parts;
+  async #killIfDiskFull(): Promise<boolean> {
+    const { server, log } = this.#deps;
     if (await server.hasRoom()) return false;
     log('kills its server: its disk is full', 'error');
     server.kill();
@@ -119,16 +119,16 @@ export class PrimaryDuty {
    * the lease, with every write acknowledged.
    * @returns whether this member is no longer the primary
    */
-  async handOver(lease: Lease, running: Running): Promise<boolean> {
+  async switchOver(lease: Lease, running: Running): Promise<boolean> {
     const { wanted, standby } = lease;
-    const { keeper, log, others, withdrawn } = this.#parts;
+    const { keeper, log, others, withdrawn } = this.#deps;
     const { session } = running;
     const member = others.find(({ id }) => id === wanted);
     if (member === undefined || !(await this.#gate.isClear(session, lease))) return false;
-    if (!(await this.#canFollow(member, lease, running))) return false;
+    if (!(await this.#isTargetReady(member, lease, running))) return false;
     if (standby !== null && standby.id !== wanted) {
       await this.#dismiss(lease, running, `${member.id} is the switchover target`);
-      this.#expectedSince = this.#parts.clock();
+      this.#expectedSince = this.#deps.clock();
     }
     if (standby?.id !== wanted || !(await this.#gate.close(session, lease))) return false;
     this.isClosed = true;
@@ -146,12 +146,12 @@ export class PrimaryDuty {
    * Returns whether the switchover target is ready. A lagging target gets a limited time to catch up, since writes will
    * wait for it afterwards. The request is withdrawn if the target does not respond.
    */
-  async #canFollow(member: MemberAddress, lease: Lease, { session }: Running): Promise<boolean> {
-    const { ask, keeper, log, clock } = this.#parts;
-    this.#askedSince ??= clock();
-    const waitedFor = clock() - this.#askedSince;
+  async #isTargetReady(member: MemberAddress, lease: Lease, { session }: Running): Promise<boolean> {
+    const { fetchState, keeper, log, clock } = this.#deps;
+    this.#requestedSince ??= clock();
+    const waitedFor = clock() - this.#requestedSince;
     const [patience, catchUpFirst] = [this.#limit('patience'), this.#limit('catchUpFirst')];
-    const state = await ask(member);
+    const state = await fetchState(member);
     if (state !== undefined) {
       const lacks = (await written(session)) - sequenceOf(state.gtid);
       return lacks <= FEW || waitedFor > catchUpFirst;
@@ -165,23 +165,27 @@ export class PrimaryDuty {
    * Sends an extra heartbeat if writes are stuck. A replica does not acknowledge what it received before
    * semi-synchronous replication began, but acknowledging a later write releases the earlier ones too.
    */
-  #free({ given, waiting, replicas }: Acknowledgements, now: number): void {
-    if (given !== this.#given || waiting === 0) this.#movedAt = now;
+  #releaseStuckWrites({ given, waiting, replicas }: Acknowledgements, now: number): void {
+    if (given !== this.#given || waiting === 0) this.#progressedAt = now;
     if (given !== this.#given) this.#givenAt = now;
     this.#given = given;
     const [after, nudgeAgain] = [this.#limit('nudge'), this.#limit('nudgeAgain')];
-    if (now - this.#movedAt <= after || replicas === 0 || now - this.#nudgedAt <= nudgeAgain) return;
+    if (now - this.#progressedAt <= after || replicas === 0 || now - this.#nudgedAt <= nudgeAgain) return;
     this.#nudgedAt = now;
-    void nudge(this.#parts);
+    void nudge(this.#deps);
   }
 
   /**
    * Returns whether the standby must be replaced: it is disconnected or acknowledges nothing, and another replica could
    * take its place.
    */
-  async #lacks({ life }: NonNullable<Lease['standby']>, { session }: Running, now: number): Promise<boolean> {
-    const { others, ask } = this.#parts;
-    const stalledFor = now - this.#movedAt;
+  async #isStandbyFailing(
+    { life }: NonNullable<Lease['standby']>,
+    { session }: Running,
+    now: number,
+  ): Promise<boolean> {
+    const { others, fetchState } = this.#deps;
+    const stalledFor = now - this.#progressedAt;
     if ((await connectedLives(session)).has(life) && stalledFor < this.#limit('stall')) {
       this.#lackingSince = undefined;
       return false;
@@ -189,7 +193,7 @@ export class PrimaryDuty {
     this.#lackingSince ??= now;
     if (now - this.#lackingSince < this.#limit('gone')) return false;
     // A standby that has restarted counts as another member, because its data must be verified again.
-    const states = await Promise.all(others.map(ask));
+    const states = await Promise.all(others.map(fetchState));
     const hasAnother = states.some((state) => state?.life !== undefined && state.life !== life);
     return hasAnother || stalledFor >= 4 * this.#limit('stall');
   }
@@ -199,19 +203,19 @@ export class PrimaryDuty {
    * write.
    */
   async #dismiss(lease: Lease, { session }: Running, why: string): Promise<void> {
-    const { keeper, log, clock, replica } = this.#parts;
+    const { keeper, log, clock, replica } = this.#deps;
     const { id = '' } = lease.standby ?? {};
     // A primary that cannot write is killed while the standby is still named, so that the standby takes over. That
     // happens here, or when the next statement hangs.
-    if (await this.#endWhenFull()) return;
+    if (await this.#killIfDiskFull()) return;
     await allowOnly(session, this.#accounts(), [replica(id).user]);
     if (!(await keeper.change({ standby: null }, lease))) return;
     await allowOnly(session, this.#accounts(), this.#accounts());
-    this.#movedAt = clock();
+    this.#progressedAt = clock();
     log(`${id} is no longer the standby: ${why}`);
   }
 
-  async #name(lease: Lease, running: Running): Promise<void> {
+  async #chooseStandby(lease: Lease, running: Running): Promise<void> {
     const { session } = running;
     const best = await this.#bestReplica(session);
     if (best === undefined) return;
@@ -219,9 +223,9 @@ export class PrimaryDuty {
     if (lease.alone) {
       await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 1');
       // A renewal may have changed the lease first. The next reconciliation then retries, before any standby is named.
-      if (!(await this.#parts.keeper.change({ alone: false }, lease))) return;
+      if (!(await this.#deps.keeper.change({ alone: false }, lease))) return;
     }
-    await this.#allowAlone(best.member, session);
+    await this.#lockOutOthers(best.member, session);
     if (await this.#hasEverything(best, await written(session))) await this.#appoint(best, lease.epoch);
     else await allowOnly(session, this.#accounts(), this.#accounts());
   }
@@ -231,8 +235,8 @@ export class PrimaryDuty {
    * failover can lose these writes.
    */
   async #writeAlone(lease: Lease, { waiting }: Acknowledgements, { session }: Running): Promise<void> {
-    const { keeper, writesAlone, clock, log } = this.#parts;
-    const isStuck = waiting > 0 && clock() - this.#movedAt > this.#limit('alone');
+    const { keeper, writesAlone, clock, log } = this.#deps;
+    const isStuck = waiting > 0 && clock() - this.#progressedAt > this.#limit('alone');
     if (!writesAlone || !isStuck || keeper.hasStandby || lease.alone) return;
     if (!(await keeper.change({ alone: true }, lease))) return;
     await session.run('SET GLOBAL rpl_semi_sync_master_enabled = 0');
@@ -240,32 +244,32 @@ export class PrimaryDuty {
   }
 
   /** Disconnects and locks out all other replicas, so that only this one acknowledges writes. */
-  async #allowAlone({ id }: MemberAddress, session: Running['session']): Promise<void> {
-    const chosen = this.#parts.replica(id).user;
+  async #lockOutOthers({ id }: MemberAddress, session: Running['session']): Promise<void> {
+    const chosen = this.#deps.replica(id).user;
     await allowOnly(session, this.#accounts(), [chosen]);
     const others = this.#accounts().filter((user) => user !== chosen);
     for (;;) {
       const connections = await connectionsOf(session, others);
       if (connections.length === 0) return;
       await end(session, connections);
-      await sleep(this.#parts.keeper.relax(POLL));
+      await sleep(this.#deps.keeper.relax(POLL));
     }
   }
 
   async #hasEverything({ member, state }: Candidate, everything: number): Promise<boolean> {
-    const { clock, ask } = this.#parts;
+    const { clock, fetchState } = this.#deps;
     const since = clock();
     while (clock() - since < this.#limit('catchUp')) {
-      const now = await ask(member);
+      const now = await fetchState(member);
       if (now === undefined || now.life !== state.life) return false;
       if (sequenceOf(now.received) >= everything) return true;
-      await sleep(this.#parts.keeper.relax(POLL));
+      await sleep(this.#deps.keeper.relax(POLL));
     }
     return false;
   }
 
   async #appoint({ member, state }: Candidate, epoch: number): Promise<void> {
-    const { keeper, log } = this.#parts;
+    const { keeper, log } = this.#deps;
     const standby = { id: member.id, life: state.life ?? '' };
     if (await keeper.insist({ standby, lag: 0 }, { epoch })) log(`${member.id} is the standby`);
     this.begin();
@@ -276,15 +280,15 @@ export class PrimaryDuty {
    * replica on another node, which does not fail together with this one, and then the most advanced.
    */
   async #bestReplica(session: Running['session']): Promise<Candidate | undefined> {
-    const { others, ask, replica, self, node } = this.#parts;
+    const { others, fetchState, replica, self, node } = this.#deps;
     const connected = await readers(session);
     const asked = others
       .filter(({ id }) => connected.has(replica(id).user))
-      .map(async (member) => ({ member, state: await ask(member) }));
+      .map(async (member) => ({ member, state: await fetchState(member) }));
     const candidates = (await Promise.all(asked)).flatMap(({ member, state }): Candidate[] =>
       isFit(state) && state.follows === placeOf(self) ? [{ member, state }] : [],
     );
-    const wanted = this.#parts.keeper.lease?.wanted;
+    const wanted = this.#deps.keeper.lease?.wanted;
     const isBeside = ({ state }: Candidate): number =>
       Number(state.node !== undefined && state.node === node);
     const most = candidates.toSorted(
@@ -301,7 +305,7 @@ export class PrimaryDuty {
    * already have.
    */
   async #isExpected(): Promise<boolean> {
-    const { keeper, log, clock } = this.#parts;
+    const { keeper, log, clock } = this.#deps;
     const { lease } = keeper;
     const { wanted = null } = lease ?? {};
     if (this.#expectedSince === undefined || lease === undefined || wanted === null) return false;
@@ -312,15 +316,15 @@ export class PrimaryDuty {
   }
 
   #limit(name: keyof typeof PRIMARY_TIMING): number {
-    return this.#parts.keeper.stretch(PRIMARY_TIMING[name]);
+    return this.#deps.keeper.stretch(PRIMARY_TIMING[name]);
   }
 
   #accounts(): string[] {
-    return replicaAccounts(this.#parts);
+    return replicaAccounts(this.#deps);
   }
 
   #ownAccounts(): string[] {
-    const { admin, heartbeat } = this.#parts;
+    const { admin, heartbeat } = this.#deps;
     return [admin.user, heartbeat.user, ...this.#accounts()];
   }
 }

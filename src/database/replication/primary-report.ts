@@ -23,18 +23,18 @@ const TIMING = {
 const LEAST_LAG = 3;
 
 export class PrimaryReport {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   #since = 0;
-  #lookedAt = 0;
-  #notedAt = 0;
+  #polledAt = 0;
+  #recordedAt = 0;
 
-  constructor(parts: MemberParts) {
-    this.#parts = parts;
+  constructor(deps: MemberParts) {
+    this.#deps = deps;
   }
 
   /** @param serving returns the server while this member is the primary */
   async run(serving: () => Running | undefined, signal: AbortSignal): Promise<void> {
-    const { keeper, clock } = this.#parts;
+    const { keeper, clock } = this.#deps;
     while (!signal.aborted) {
       await sleep(TIMING.poll, signal);
       const [running, { lease }] = [serving(), keeper];
@@ -51,26 +51,26 @@ export class PrimaryReport {
   }
 
   async #publish(change: LeaseChange, lease: Lease): Promise<void> {
-    if (Object.keys(change).length > 0) await this.#parts.keeper.change(change, lease);
+    if (Object.keys(change).length > 0) await this.#deps.keeper.change(change, lease);
   }
 
   /** Reports the standby's position, since the primary's own may include unacknowledged writes. */
   async #progress(lease: Lease, { session }: Running): Promise<LeaseChange> {
-    const { clock } = this.#parts;
-    if (clock() - this.#lookedAt < TIMING.look) return {};
-    this.#lookedAt = clock();
+    const { clock } = this.#deps;
+    if (clock() - this.#polledAt < TIMING.look) return {};
+    this.#polledAt = clock();
     return lease.alone ? advanced(lease, await appliedPosition(session)) : this.#standbyProgress(lease);
   }
 
   async #standbyProgress(lease: Lease): Promise<LeaseChange> {
-    const { others, ask, clock } = this.#parts;
+    const { others, fetchState, clock } = this.#deps;
     const standby = others.find(({ id }) => id === lease.standby?.id);
-    const state = standby && (await ask(standby));
+    const state = standby && (await fetchState(standby));
     if (state?.life === undefined || !isStandby(lease, state.life)) return {};
     const { gtid = '', behind = lease.lag } = state;
     const lag = behind < LEAST_LAG ? 0 : behind;
-    if (lag === lease.lag && clock() - this.#notedAt < TIMING.position) return {};
-    this.#notedAt = clock();
+    if (lag === lease.lag && clock() - this.#recordedAt < TIMING.position) return {};
+    this.#recordedAt = clock();
     return { lag, ...advanced(lease, gtid) };
   }
 }

@@ -41,19 +41,19 @@ export function checkTimeout(failoverTimeout: number): number {
  */
 export function proxyConfig(spec: ProxySpec, statesFile: string): string {
   const { host, writePort, readPort, members, socket, failoverTimeout = DEFAULT_TIMEOUT } = spec;
-  const isTold = socket !== undefined;
+  const isDynamic = socket !== undefined;
   const servers = members.map(
     // HAProxy can change a server's address only within the same address family.
     ({ id, port, agentPort, ...member }) =>
-      `  server ${token(id, 'server')} ${address(isTold ? host : member.host, port)} check port ${agentPort}` +
-      (isTold ? ' disabled' : ''),
+      `  server ${token(id, 'server')} ${address(isDynamic ? host : member.host, port)} check port ${agentPort}` +
+      (isDynamic ? ' disabled' : ''),
   );
   return [
     'global',
     '  fd-hard-limit 50000',
     '  max-spread-checks 1',
     `  server-state-file ${quoted(statesFile)}`,
-    ...(isTold ? [`  stats socket ${quoted(socket)} mode 600 level admin`] : []),
+    ...(isDynamic ? [`  stats socket ${quoted(socket)} mode 600 level admin`] : []),
     'defaults',
     '  load-server-state-from-file global',
     '  mode tcp',

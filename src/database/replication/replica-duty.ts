@@ -54,14 +54,14 @@ type ReplicaState = Pick<MemberState, 'follows' | 'receives' | 'applies' | 'rece
 };
 
 export class ReplicaDuty {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   #follows: string | undefined;
   /** The settings of the last CHANGE MASTER. */
   #upstream: Upstream | undefined;
   /** It is not confirmed yet that the upstream can continue from this server's position. */
   #mayLack = true;
   /** The probe that confirms it, while it is in progress. */
-  #asking: Asking | undefined;
+  #probe: Asking | undefined;
   #connectedAt = 0;
   #rounds = 0;
   /** The number of retries of the current apply error. */
@@ -84,8 +84,8 @@ export class ReplicaDuty {
   divergence: string | undefined;
   problem: string | undefined;
 
-  constructor(parts: MemberParts) {
-    this.#parts = parts;
+  constructor(deps: MemberParts) {
+    this.#deps = deps;
   }
 
   /**
@@ -95,7 +95,7 @@ export class ReplicaDuty {
   begin({ hasAll = false } = {}): void {
     this.hasAll = hasAll;
     this.#mayLack = !hasAll;
-    this.#asking = undefined;
+    this.#probe = undefined;
     this.#follows = undefined;
     this.#refusal = undefined;
     this.#tries = 0;
@@ -109,7 +109,7 @@ export class ReplicaDuty {
 
   /** Applies the relay log of a server that has just started. It may hold acknowledged writes, and replication would delete it. */
   async recover({ session }: Running): Promise<void> {
-    const { server, log } = this.#parts;
+    const { server, log } = this.#deps;
     this.begin();
     await server.replay(session).catch((error: unknown) => {
       this.#lacksRelayLog = true;
@@ -126,18 +126,18 @@ export class ReplicaDuty {
     const { follows, receives, applies, received } = status;
     const lag = this.#lag.note(
       { received: sequenceOf(received), applied: sequenceOf(applied) },
-      this.#parts.clock(),
+      this.#deps.clock(),
     );
     const behind =
       status.behind === undefined ? undefined : Math.max(status.behind, lag) + this.#upstreamLag.seconds;
     const pending = applies ? { position: received } : { lacksRelayLog: true };
     // Transactions received during the probe were not acknowledged.
-    const isPending = this.#asking === undefined && sequenceOf(received) > sequenceOf(applied);
+    const isPending = this.#probe === undefined && sequenceOf(received) > sequenceOf(applied);
     return { follows, receives, applies, received, behind, data: { ...data, ...(isPending ? pending : {}) } };
   }
 
   /** Reconciles the replica. Call it only while the lease has an active primary. */
-  async tend(lease: Lease, running: Running, stored: DataReport): Promise<void> {
+  async reconcile(lease: Lease, running: Running, stored: DataReport): Promise<void> {
     this.hasAll = false;
     const isAtRest = this.#mayLack && this.#follows === undefined;
     if (isAtRest && (await hasForked(running.session, lease.branches))) {
@@ -147,11 +147,11 @@ export class ReplicaDuty {
     await this.#follow(lease, running);
     const isRestored = this.#lacksRelayLog && this.#hasCaughtUp;
     if (!this.#mayLack && (isRestored || (stored.epoch ?? -1) < lease.epoch))
-      await this.#parts.server.noteHistory(lease.history, lease.epoch);
+      await this.#deps.server.noteHistory(lease.history, lease.epoch);
     if (isRestored) this.#lacksRelayLog = false;
   }
 
-  /** Stops the I/O thread until the next `tend`. */
+  /** Stops the I/O thread until the next `reconcile`. */
   async stopReceiving({ session }: Running): Promise<void> {
     this.#follows = undefined;
     this.isReceiving = false;
@@ -166,7 +166,7 @@ export class ReplicaDuty {
     const { session } = running;
     await this.stopReceiving(running);
     // Transactions received during the probe were not acknowledged.
-    const received = this.#asking === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
+    const received = this.#probe === undefined ? ((await replicaStatus(session))?.received ?? '') : '';
     return (await this.#apply(received, session)) ? appliedPosition(session) : undefined;
   }
 
@@ -179,36 +179,36 @@ export class ReplicaDuty {
     for (;;) {
       if (await hasApplied(received, session)) return true;
       if ((await replicaStatus(session))?.applies !== true) return false;
-      this.#parts.log(`applies its relay log up to ${received}`);
+      this.#deps.log(`applies its relay log up to ${received}`);
     }
   }
 
   async #follow(lease: Lease, running: Running): Promise<void> {
-    const { self, others, clock, log } = this.#parts;
+    const { self, others, clock, log } = this.#deps;
     const upstream = others.find(({ id }) => id === upstreamOf(lease, self.id));
     if (upstream === undefined) return;
     const { session } = running;
     if (this.#follows !== placeOf(upstream)) {
-      if (!(await this.#connect(await this.#parts.upstream(upstream), running))) return;
+      if (!(await this.#connect(await this.#deps.upstream(upstream), running))) return;
       this.#follows = placeOf(upstream);
       this.#connectedAt = clock();
       this.#refusal = undefined;
       this.divergence = undefined;
       log(`replicates from ${upstream.id}`);
     }
-    if (this.#asking !== undefined && (await hasAnswered(session, this.#asking))) {
+    if (this.#probe !== undefined && (await hasAnswered(session, this.#probe))) {
       // Its upstream has its last transaction, so other members may read from it from now on.
-      await allowOnly(session, replicaAccounts(this.#parts), replicaAccounts(this.#parts));
+      await allowOnly(session, replicaAccounts(this.#deps), replicaAccounts(this.#deps));
       await follow(session);
-      this.#asking = undefined;
+      this.#probe = undefined;
       this.#mayLack = false;
     }
     this.#rounds += 1;
     if (this.#rounds % LOOK_EVERY !== 0) return;
     const status = await replicaStatus(session);
-    if (status !== undefined) await this.#mend(status, lease, running);
+    if (status !== undefined) await this.#repair(status, lease, running);
     await this.#measureLag(upstream, lease, running, status);
-    if (!isDeepStrictEqual(await this.#parts.upstream(upstream), this.#upstream)) this.#follows = undefined;
+    if (!isDeepStrictEqual(await this.#deps.upstream(upstream), this.#upstream)) this.#follows = undefined;
   }
 
   /** Lag is measured continuously, since it counts from when a transaction was first seen. */
@@ -218,13 +218,13 @@ export class ReplicaDuty {
     { session }: Running,
     status: ReplicaStatus | undefined,
   ): Promise<void> {
-    const { ask, clock, keeper } = this.#parts;
+    const { fetchState, clock, keeper } = this.#deps;
     if (status === undefined || clock() - this.#upstreamLag.at < keeper.relax(LAG_INTERVAL)) return;
     const applied = sequenceOf(await appliedPosition(session));
     this.#lag.note({ received: sequenceOf(status.received), applied }, clock());
     // Once the replica has caught up, it again has everything that its lost relay log held.
     this.#hasCaughtUp = applied >= sequenceOf(lease.position) && !this.#mayLack && status.behind === 0;
-    const seconds = upstream.id === lease.primary ? 0 : ((await ask(upstream))?.behind ?? 0);
+    const seconds = upstream.id === lease.primary ? 0 : ((await fetchState(upstream))?.behind ?? 0);
     this.#upstreamLag = { seconds, at: clock() };
   }
 
@@ -248,23 +248,23 @@ export class ReplicaDuty {
       }
     }
     await turnTo(session, upstream);
-    if (this.#mayLack) this.#asking = await ask(session);
+    if (this.#mayLack) this.#probe = await ask(session);
     else await follow(session);
     this.#upstream = upstream;
     return true;
   }
 
-  async #mend(status: ReplicaStatus, lease: Lease, running: Running): Promise<void> {
-    const { clock } = this.#parts;
+  async #repair(status: ReplicaStatus, lease: Lease, running: Running): Promise<void> {
+    const { clock } = this.#deps;
     const { receives, applies, receiveError, applyError } = status;
     this.problem = problemOf(status);
     this.isReceiving = receives;
-    const isAtWork = applies || this.#asking !== undefined;
+    const isAtWork = applies || this.#probe !== undefined;
     if (applyError.code !== 0) await this.#applyAgain(errorText(applyError), lease, running);
     else if (receives && !isAtWork && (await this.resign(STOPPED, lease, running)))
       await startApplying(running.session);
     const isBroken = !receives && isAtWork && receiveError.code !== 0;
-    if (isBroken && clock() - this.#connectedAt >= this.#parts.keeper.relax(AGAIN))
+    if (isBroken && clock() - this.#connectedAt >= this.#deps.keeper.relax(AGAIN))
       await this.#receiveAgain(receiveError, lease, running);
   }
 
@@ -274,14 +274,14 @@ export class ReplicaDuty {
    */
   async resign(why: string, lease: Lease, running: Running): Promise<boolean> {
     if (!isStandby(lease, running.life)) return true;
-    if (!(await this.#parts.keeper.change({ standby: null }, lease))) return false;
-    this.#parts.log(`can't be the standby: ${why}`, 'warn');
+    if (!(await this.#deps.keeper.change({ standby: null }, lease))) return false;
+    this.#deps.log(`can't be the standby: ${why}`, 'warn');
     return true;
   }
 
   /** Retries a transaction that failed to apply. If it keeps failing, the replica has diverged from the primary. */
   async #applyAgain(why: string, lease: Lease, running: Running): Promise<void> {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     if (!(await this.resign(why, lease, running))) return;
     await tolerateMemoryTable(running.session, why);
     const since = clock() - this.#triedAt;
@@ -302,7 +302,7 @@ export class ReplicaDuty {
     else {
       this.#refusal = mayPass ? undefined : refusal;
       await running.session.run('STOP SLAVE IO_THREAD', 'START SLAVE IO_THREAD');
-      this.#connectedAt = this.#parts.clock();
+      this.#connectedAt = this.#deps.clock();
     }
   }
 
@@ -311,10 +311,10 @@ export class ReplicaDuty {
    * from the primary, and is then waited for.
    */
   async #isAhead(lease: Lease, { session }: Running): Promise<boolean> {
-    const { self, others, ask } = this.#parts;
+    const { self, others, fetchState } = this.#deps;
     const upstream = others.find(({ id }) => id === upstreamOf(lease, self.id));
     if (upstream === undefined || upstream.id === lease.primary) return false;
-    const state = await ask(upstream);
+    const state = await fetchState(upstream);
     return state === undefined || sequenceOf(state.gtid) < (await written(session));
   }
 }

@@ -12,7 +12,7 @@ import { STOPPED, type ReplicaDuty } from './replica-duty.ts';
 const HEAD_START = 1_100;
 
 export class StandbyDuty {
-  readonly #parts: MemberParts;
+  readonly #deps: MemberParts;
   readonly #replica: ReplicaDuty;
   /** The position received at the last poll. Any progress is a sign of life from the primary. */
   #received = '';
@@ -22,8 +22,8 @@ export class StandbyDuty {
    */
   #hasStopped = false;
 
-  constructor(parts: MemberParts, replica: ReplicaDuty) {
-    this.#parts = parts;
+  constructor(deps: MemberParts, replica: ReplicaDuty) {
+    this.#deps = deps;
     this.#replica = replica;
   }
 
@@ -32,7 +32,7 @@ export class StandbyDuty {
    * the former primary.
    */
   get mayReceive(): boolean {
-    return !this.#hasStopped && !this.#parts.keeper.mayHaveClaimed;
+    return !this.#hasStopped && !this.#deps.keeper.mayHaveClaimed;
   }
 
   /** @returns whether this member is the standby and has to take over */
@@ -47,14 +47,14 @@ export class StandbyDuty {
   }
 
   async #listen(lease: Lease, running: Running): Promise<void> {
-    const { clock, keeper } = this.#parts;
+    const { clock, keeper } = this.#deps;
     const since = clock();
     const status = await replicaStatus(running.session);
     if (status !== undefined && status.received !== this.#received) {
       this.#received = status.received;
-      keeper.heardOfPrimary(since);
+      keeper.sawPrimaryAlive(since);
     }
-    if (keeper.silentFor < Math.max(keeper.timeout - HEAD_START, keeper.timeout / 2))
+    if (keeper.unresponsiveFor < Math.max(keeper.timeout - HEAD_START, keeper.timeout / 2))
       this.#hasStopped = false;
     else if (lease.state === 'active' && !this.#hasStopped) {
       this.#hasStopped = true;
@@ -65,10 +65,10 @@ export class StandbyDuty {
 
   /** Returns why the primary is gone, or undefined while it may still be serving. */
   async #whyGone({ state, primary }: Lease): Promise<'stopped' | 'timeout' | undefined> {
-    const { keeper, others, hasEnded } = this.#parts;
+    const { keeper, others, hasEnded } = this.#deps;
     const before = others.find(({ id }) => id === primary);
     if (state === 'released' || (before !== undefined && (await hasEnded(before)))) return 'stopped';
-    return keeper.silentFor > keeper.timeout ? 'timeout' : undefined;
+    return keeper.unresponsiveFor > keeper.timeout ? 'timeout' : undefined;
   }
 
   /**
@@ -77,7 +77,7 @@ export class StandbyDuty {
    * @returns whether this member now holds the lease
    */
   async claim(lease: Lease, running: Running): Promise<boolean> {
-    const { keeper, self, log } = this.#parts;
+    const { keeper, self, log } = this.#deps;
     const position = await this.#replica.drain(running);
     if (position === undefined) {
       // Both replication threads have stopped, and starting one would delete the relay log. The former primary still

@@ -43,11 +43,11 @@ export async function withLogin<T>(
 /** A tool exited with an error. */
 export class ToolFailure extends OperationError {
   /** The tail of its stderr. */
-  readonly said: string;
+  readonly stderr: string;
 
-  constructor(program: string, said: string) {
-    super(`${program} failed: ${said.trim().split('\n').slice(-3).join('; ')}`);
-    this.said = said;
+  constructor(program: string, stderr: string) {
+    super(`${program} failed: ${stderr.trim().split('\n').slice(-3).join('; ')}`);
+    this.stderr = stderr;
   }
 }
 
@@ -71,12 +71,12 @@ export function startTool(
     stdio: ['pipe', 'pipe', 'pipe'],
     signal,
   });
-  let said = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-KEPT)));
+  let stderr = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-KEPT)));
   const done = once(child, 'close').then(
     ([code]) => {
-      if (code === 0) return said;
-      throw new ToolFailure(program, said);
+      if (code === 0) return stderr;
+      throw new ToolFailure(program, stderr);
     },
     (cause: unknown) => {
       throw new OperationError(`${program} could not be run`, { cause });

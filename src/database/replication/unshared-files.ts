@@ -44,19 +44,19 @@ interface Found {
 }
 
 export class UnsharedFiles {
-  readonly #parts: UnsharedParts;
+  readonly #deps: UnsharedParts;
   readonly #folder: string;
   #names: readonly string[] = [];
-  #lookedAt = -Infinity;
+  #scannedAt = -Infinity;
 
-  constructor(parts: UnsharedParts) {
-    this.#parts = parts;
-    this.#folder = join(parts.folder, 'unshared');
+  constructor(deps: UnsharedParts) {
+    this.#deps = deps;
+    this.#folder = join(deps.folder, 'unshared');
   }
 
   /** This uses the result of the last scan, so that the caller does not wait for a busy disk. */
   get problem(): string | undefined {
-    if (this.#parts.clock() - this.#lookedAt > LOOK_INTERVAL) void this.#look();
+    if (this.#deps.clock() - this.#scannedAt > LOOK_INTERVAL) void this.#scan();
     if (this.#names.length === 0) return undefined;
     const files = this.#names.map((name) => join(this.#folder, name)).join(', ');
     return `it had errant transactions, which are not in the database: see ${files}. Reapply those that you need, then remove the file`;
@@ -68,7 +68,7 @@ export class UnsharedFiles {
    * @param logged returns the donor's GTID state
    */
   async save(other: string, logged: () => Promise<string>): Promise<void> {
-    const { serverId, log, signal } = this.#parts;
+    const { serverId, log, signal } = this.#deps;
     try {
       const logs = await this.#logs();
       const found =
@@ -78,7 +78,7 @@ export class UnsharedFiles {
         `errant transactions that ${other} does not have (${found.count}) are saved in ${await this.#write(found, other)}`,
         'warn',
       );
-      await this.#look();
+      await this.#scan();
     } catch (error) {
       signal.throwIfAborted();
       log(
@@ -88,14 +88,14 @@ export class UnsharedFiles {
     }
   }
 
-  async #look(): Promise<void> {
-    this.#lookedAt = this.#parts.clock();
+  async #scan(): Promise<void> {
+    this.#scannedAt = this.#deps.clock();
     const names = await readdir(this.#folder).catch(() => []);
     this.#names = names.filter((name) => name.endsWith('.sql')).toSorted();
   }
 
   async #logs(): Promise<string[]> {
-    const { data } = serverPaths(this.#parts.folder);
+    const { data } = serverPaths(this.#deps.folder);
     const names = (await readdir(data).catch(() => [])).filter((name) => /^binlog\.\d+$/.test(name));
     return names.toSorted().map((name) => join(data, name));
   }
@@ -134,7 +134,7 @@ export class UnsharedFiles {
   }
 
   async #read<T>(args: readonly string[], take: (text: Readable) => Promise<T>): Promise<T> {
-    const { child, done } = startTool([...READER, ...args], this.#parts, this.#parts.signal);
+    const { child, done } = startTool([...READER, ...args], this.#deps, this.#deps.signal);
     try {
       if (child.stdout === null) throw new OperationError('mariadb-binlog has no output');
       return (await Promise.all([take(child.stdout), done]))[0];

@@ -48,7 +48,7 @@ const GALERA_HISTORY = 'galera';
 const LSN = "SHOW GLOBAL STATUS LIKE 'Innodb_lsn_current'";
 
 export class DataGuard {
-  readonly #parts: GuardParts;
+  readonly #deps: GuardParts;
   #run: Run = {};
   #last: Promise<unknown> = Promise.resolve();
   /** Why the server must not use the data, as of the last check. */
@@ -56,13 +56,13 @@ export class DataGuard {
   /** The last record that this guard wrote. */
   record: DataStamp | undefined;
 
-  constructor(parts: GuardParts) {
-    this.#parts = parts;
+  constructor(deps: GuardParts) {
+    this.#deps = deps;
   }
 
   /** Returns whether the server may be started. It changes no file. */
   async check(): Promise<boolean> {
-    await this.#inTurn(() => this.#look());
+    await this.#inTurn(() => this.#read());
     return this.mismatch === undefined;
   }
 
@@ -72,11 +72,11 @@ export class DataGuard {
    */
   async beforeStart(): Promise<void> {
     await this.#inTurn(async () => {
-      const seen = await this.#look();
+      const seen = await this.#read();
       if (this.mismatch !== undefined) throw new OperationError(this.mismatch);
       await this.#advance(seen);
       // No other member will have the writes made from now on.
-      await rm(historyFile(this.#parts.folder), { force: true });
+      await rm(historyFile(this.#deps.folder), { force: true });
       this.#run = {};
     });
   }
@@ -84,7 +84,7 @@ export class DataGuard {
   /** Advances the stamp, so that a snapshot taken while the server ran counts as older than the data that it left. */
   async afterStop(): Promise<void> {
     await this.#inTurn(async () => {
-      const seen = await this.#look();
+      const seen = await this.#read();
       if (this.mismatch === undefined && !isPending(seen)) await this.#advance(seen);
     });
   }
@@ -93,7 +93,7 @@ export class DataGuard {
    * Increments the epoch while the data changes, and detects data that is lost or replaced under the running server.
    */
   async poll(): Promise<void> {
-    const { process, query } = this.#parts;
+    const { process, query } = this.#deps;
     const run = this.#run;
     const isUp = (): boolean =>
       run === this.#run && isRunning(process.life) && process.life?.readyAt !== undefined;
@@ -110,23 +110,23 @@ export class DataGuard {
   }
 
   async #follow(run: Run, lsn: string | undefined): Promise<void> {
-    const seen = await this.#look();
+    const seen = await this.#read();
     if (this.mismatch !== undefined) return;
     // The data was accepted or restored. A clean shutdown would write into files that this server did not open.
-    if (run.isFenced === true || isPending(seen)) return this.#parts.process.signal('SIGKILL');
-    const { ino } = await stat(join(serverPaths(this.#parts.folder).data, 'ibdata1'), { bigint: true });
+    if (run.isFenced === true || isPending(seen)) return this.#deps.process.signal('SIGKILL');
+    const { ino } = await stat(join(serverPaths(this.#deps.folder).data, 'ibdata1'), { bigint: true });
     run.inode ??= ino;
     if (ino !== run.inode) {
       // A copy has replaced the files that the server writes to, so the copy is falling behind, whatever its stamp
       // says.
       await this.#writeRecord(nextStamp(seen.record, seen.stamp, randomUUID()));
-      await this.#look();
+      await this.#read();
     } else if (lsn === undefined || lsn !== run.lsn) await this.#advance(seen);
     run.lsn = lsn;
   }
 
-  async #look(): Promise<Seen> {
-    const { folder, records } = this.#parts;
+  async #read(): Promise<Seen> {
+    const { folder, records } = this.#deps;
     const record = await records.read();
     const data = await storedData(folder);
     const noted = await readIfThere(historyFile(folder));
@@ -138,7 +138,7 @@ export class DataGuard {
   async #advance({ record, stamp }: Seen): Promise<void> {
     const next = nextStamp(record, stamp, randomUUID());
     try {
-      await writeStamp(this.#parts.folder, next);
+      await writeStamp(this.#deps.folder, next);
       await this.#writeRecord(next);
     } catch (error) {
       // A server on a full disk must still start, so that rows can be deleted. Its existing stamp stays valid.
@@ -148,7 +148,7 @@ export class DataGuard {
   }
 
   async #writeRecord(record: DataStamp): Promise<void> {
-    await this.#parts.records.write(record);
+    await this.#deps.records.write(record);
     this.record = record;
   }
 

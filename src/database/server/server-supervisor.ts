@@ -45,7 +45,7 @@ const CHANGE_TIMEOUT = 10_000;
 const POLL = 20;
 
 export class ServerSupervisor {
-  readonly #parts: SupervisorParts;
+  readonly #deps: SupervisorParts;
   #watch: ServerWatch | undefined;
   #starting: Promise<void> | undefined;
   #failedStart: ServerLife | undefined;
@@ -58,20 +58,20 @@ export class ServerSupervisor {
   /** The MariaDB version at the most recent start attempt. */
   version: Version | undefined;
 
-  constructor(parts: SupervisorParts) {
-    this.#parts = parts;
+  constructor(deps: SupervisorParts) {
+    this.#deps = deps;
   }
 
   /** The accounts of the running server, once it has responded. */
   get accounts(): DatabaseAccounts | undefined {
-    const { life } = this.#parts.process;
+    const { life } = this.#deps.process;
     return isRunning(life) && life?.readyAt !== undefined ? this.#given?.accounts : undefined;
   }
 
   observe(): ServerState {
     if (this.#starting !== undefined) return { state: 'starting' };
-    const { process, clock } = this.#parts;
-    if (isRunning(process.life)) this.#watch ??= this.#beginToAsk();
+    const { process, clock } = this.#deps;
+    if (isRunning(process.life)) this.#watch ??= this.#startProbing();
     return serverState(this.#failedStart ?? process.life, this.#watch?.state, clock());
   }
 
@@ -85,7 +85,7 @@ export class ServerSupervisor {
    * @throws the errors of `prepareServer` and of the process
    */
   async start(): Promise<void> {
-    const { process, clock } = this.#parts;
+    const { process, clock } = this.#deps;
     if (this.#starting !== undefined || isRunning(process.life)) return;
     this.#starting = this.#start();
     try {
@@ -102,7 +102,7 @@ export class ServerSupervisor {
 
   /** Shuts the server down cleanly, and kills it after `within` ms or once `hurry` is aborted. */
   async stop(within: number, hurry: AbortSignal): Promise<void> {
-    const { process } = this.#parts;
+    const { process } = this.#deps;
     await this.#starting?.catch(() => undefined);
     // A member that is still starting may hang on SIGTERM, and has accepted no writes yet.
     const { galera, replication } = this.#given ?? {};
@@ -120,14 +120,14 @@ export class ServerSupervisor {
    * @throws if the server does not respond
    */
   async query(sql: string): Promise<unknown> {
-    const { accounts, port } = this.#given ?? (await this.#parts.wanted());
+    const { accounts, port } = this.#given ?? (await this.#deps.wanted());
     return carryOut(connectionUrl({ ...accounts.admin, host: '127.0.0.1', port }), [sql]);
   }
 
   async #start(): Promise<void> {
-    const { process, place, signal } = this.#parts;
+    const { process, place, signal } = this.#deps;
     // If the desired settings cannot be read, a server that has run before restarts with its previous ones.
-    const wanted = await this.#parts.wanted().catch((error: unknown) => {
+    const wanted = await this.#deps.wanted().catch((error: unknown) => {
       if (this.#given === undefined) throw error;
       return this.#given;
     });
@@ -135,21 +135,21 @@ export class ServerSupervisor {
     await mkdir(place.folder, { recursive: true, mode: 0o700 });
     const { command, version } = await prepareServer(place, wanted, signal);
     this.version = version;
-    await this.#parts.beforeStart?.();
+    await this.#deps.beforeStart?.();
     await process.start(command);
     this.#given = wanted;
     this.#tables = undefined;
     this.#watch?.beginAnew();
-    this.#watch ??= this.#beginToAsk();
+    this.#watch ??= this.#startProbing();
   }
 
-  #beginToAsk(): ServerWatch {
-    const { onChange, signal } = this.#parts;
-    return new ServerWatch((question) => this.#ask(question), onChange, signal);
+  #startProbing(): ServerWatch {
+    const { onChange, signal } = this.#deps;
+    return new ServerWatch((probeSignal) => this.#probe(probeSignal), onChange, signal);
   }
 
-  async #ask(signal: AbortSignal): Promise<ServerState | undefined> {
-    const { process, clock, wanted } = this.#parts;
+  async #probe(signal: AbortSignal): Promise<ServerState | undefined> {
+    const { process, clock, wanted } = this.#deps;
     if (!isRunning(process.life)) return undefined;
     const { accounts, port } = this.#given ?? (await wanted());
     const url = connectionUrl({ ...accounts.admin, host: '127.0.0.1', port });
@@ -162,7 +162,7 @@ export class ServerSupervisor {
 
   /** Reconciles the running server's accounts, and their privileges on the current tables. */
   async #followAccounts(url: string): Promise<Pick<ServerState, 'problem'>> {
-    const { wanted, place, onChange } = this.#parts;
+    const { wanted, place, onChange } = this.#deps;
     try {
       const next = await wanted();
       const before = this.#given;

@@ -12,18 +12,18 @@ const FOR_EVER = 2 ** 31 - 1;
 export type Ask = (signal: AbortSignal) => Promise<ServerState | undefined>;
 
 export class ServerWatch {
-  readonly #ask: Ask;
+  readonly #probe: Ask;
   readonly #onChange: () => void;
   #state: ServerState = { state: 'starting' };
-  #hasAnswered = false;
-  #question = new AbortController();
+  #hasResponded = false;
+  #currentProbe = new AbortController();
 
   /** @param signal stops the probing */
-  constructor(ask: Ask, onChange: () => void, signal: AbortSignal) {
-    this.#ask = ask;
+  constructor(probe: Ask, onChange: () => void, signal: AbortSignal) {
+    this.#probe = probe;
     this.#onChange = onChange;
-    signal.addEventListener('abort', () => this.#question.abort(), { once: true });
-    void this.#keepAsking(signal);
+    signal.addEventListener('abort', () => this.#currentProbe.abort(), { once: true });
+    void this.#keepProbing(signal);
   }
 
   /** The state according to the last probe. */
@@ -34,26 +34,26 @@ export class ServerWatch {
   /** Discards earlier results, because the server was restarted or its desired settings changed. */
   beginAnew(): void {
     this.#state = { state: 'starting' };
-    this.#hasAnswered = false;
-    this.#question.abort();
+    this.#hasResponded = false;
+    this.#currentProbe.abort();
   }
 
-  async #keepAsking(signal: AbortSignal): Promise<void> {
+  async #keepProbing(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const question = new AbortController();
-      this.#question = question;
-      const answer = await this.#ask(question.signal);
-      if (question.signal.aborted) continue;
+      const attempt = new AbortController();
+      this.#currentProbe = attempt;
+      const answer = await this.#probe(attempt.signal);
+      if (attempt.signal.aborted) continue;
       if (answer !== undefined) this.#note(answer);
-      const pause = this.#hasAnswered ? INTERVAL : STARTING_INTERVAL;
-      await sleep(answer === undefined ? FOR_EVER : pause, question.signal, { ref: false });
+      const pause = this.#hasResponded ? INTERVAL : STARTING_INTERVAL;
+      await sleep(answer === undefined ? FOR_EVER : pause, attempt.signal, { ref: false });
     }
   }
 
   #note(answer: ServerState): void {
     const before = this.#state;
-    this.#hasAnswered ||= answer.state === 'ready';
-    this.#state = this.#hasAnswered ? answer : { ...answer, state: 'starting' };
+    this.#hasResponded ||= answer.state === 'ready';
+    this.#state = this.#hasResponded ? answer : { ...answer, state: 'starting' };
     if (!isDeepStrictEqual(before, this.#state)) this.#onChange();
   }
 }

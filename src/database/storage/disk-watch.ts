@@ -12,12 +12,12 @@ import { volumeWarnings } from './volume-warning.ts';
 const POLL_INTERVAL_MS = 2_000;
 
 export class DiskWatch {
-  readonly #parts: UpkeepParts;
+  readonly #deps: UpkeepParts;
   #lastFailure: string | undefined;
   warnings: readonly string[] = [];
 
-  constructor(parts: UpkeepParts) {
-    this.#parts = parts;
+  constructor(deps: UpkeepParts) {
+    this.#deps = deps;
   }
 
   /** Runs until the signal is aborted, and never rejects. */
@@ -29,7 +29,7 @@ export class DiskWatch {
   }
 
   async #check(): Promise<void> {
-    const { folder, topology } = this.#parts;
+    const { folder, topology } = this.#deps;
     const volume = await volumeOf(folder);
     this.warnings = volumeWarnings(volume);
     if (volume === undefined || topology() !== 'replication') return;
@@ -40,7 +40,7 @@ export class DiskWatch {
   }
 
   async #purgeTo(oldest: string): Promise<void> {
-    const { connect, log } = this.#parts;
+    const { connect, log } = this.#deps;
     // A server that is not running writes no logs either.
     const session = await connect().catch(() => undefined);
     if (session === undefined) return;

@@ -26,7 +26,7 @@ export interface TableWatchParts extends UpkeepParts {
 const POLL_MS = 1_000;
 
 export class TableWatch {
-  readonly #parts: TableWatchParts;
+  readonly #deps: TableWatchParts;
   #tables: readonly Table[] = [];
   /** The state of the data folder when the tables were read. While it stays the same, the server is not queried. */
   #mark: string | undefined;
@@ -35,12 +35,12 @@ export class TableWatch {
   /** For each MEMORY table, the run ids of the replicas that have its rows from this primary. */
   readonly #sent = new Map<string, readonly string[]>();
 
-  constructor(parts: TableWatchParts) {
-    this.#parts = parts;
+  constructor(deps: TableWatchParts) {
+    this.#deps = deps;
   }
 
   get warnings(): readonly string[] {
-    const [topology, isPrimary] = [this.#parts.topology(), this.#parts.isPrimary()];
+    const [topology, isPrimary] = [this.#deps.topology(), this.#deps.isPrimary()];
     const held = isPrimary && this.#refusal !== undefined ? [this.#refusal] : [];
     return [...held, ...tableWarnings(this.#tables, { topology, isPrimary })];
   }
@@ -58,7 +58,7 @@ export class TableWatch {
   async allows(topology: SeveralServers): Promise<boolean> {
     if (!(await this.#refresh())) return false;
     const refusal = changeRefusal(this.#tables, topology);
-    if (refusal !== undefined && refusal !== this.#refusal) this.#parts.log(refusal, 'warn');
+    if (refusal !== undefined && refusal !== this.#refusal) this.#deps.log(refusal, 'warn');
     this.#refusal = refusal;
     return refusal === undefined;
   }
@@ -66,7 +66,7 @@ export class TableWatch {
   /** @returns whether the tables are known, which they are not while the server is down or being cloned */
   async #refresh(): Promise<boolean> {
     try {
-      const mark = await tablesMark(serverPaths(this.#parts.folder).data);
+      const mark = await tablesMark(serverPaths(this.#deps.folder).data);
       if (mark !== this.#mark) [this.#tables, this.#mark] = [await this.#read(), mark];
       return true;
     } catch {
@@ -75,7 +75,7 @@ export class TableWatch {
   }
 
   async #resendMemoryTables(): Promise<void> {
-    const { connect, database, topology, isPrimary, others } = this.#parts;
+    const { connect, database, topology, isPrimary, others } = this.#deps;
     const tables = this.#tables.filter(({ engine }) => engine === 'MEMORY');
     if (topology() !== 'replication' || !isPrimary() || tables.length === 0) return this.#sent.clear();
     const replicas = ((await others?.()) ?? []).flatMap((state) =>
@@ -90,7 +90,7 @@ export class TableWatch {
   }
 
   async #read(): Promise<Table[]> {
-    const { connect, database, topology } = this.#parts;
+    const { connect, database, topology } = this.#deps;
     const session = await connect();
     try {
       const tables = tablesIn(await session.rows(tablesQuery(database)));

@@ -25,7 +25,7 @@ interface Replica {
 export class Replicas implements Disposable {
   readonly #primary: Connection;
   readonly #replicas: readonly Replica[];
-  #askedAt = -Infinity;
+  #checkedAt = -Infinity;
   /** The position that not all replicas have applied yet. */
   #awaited: string | undefined;
 
@@ -38,14 +38,14 @@ export class Replicas implements Disposable {
   /** Returns the reason to wait, or undefined if there is none. An unreachable replica is a reason. */
   async obstacle(): Promise<string | undefined> {
     if (this.#replicas.length === 0) return undefined;
-    if (this.#awaited === undefined && performance.now() - this.#askedAt < askEveryMs) return undefined;
+    if (this.#awaited === undefined && performance.now() - this.#checkedAt < askEveryMs) return undefined;
     this.#awaited ??= await positionOf(this.#primary);
     for (const replica of this.#replicas) {
       const reason = await obstacleAt(replica, this.#awaited);
       if (reason !== undefined) return reason;
     }
     this.#awaited = undefined;
-    this.#askedAt = performance.now();
+    this.#checkedAt = performance.now();
     return undefined;
   }
 

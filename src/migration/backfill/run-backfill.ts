@@ -136,12 +136,12 @@ async function waitForOthers(
   task: Task,
   obstacle: () => Promise<string | undefined>,
 ): Promise<void> {
-  let told = false;
+  let isReported = false;
   for (;;) {
     const reason = await obstacle();
     if (reason === undefined) return;
-    if (!told) work.progress({ kind: 'throttled', ...placeOf(task), reason });
-    told = true;
+    if (!isReported) work.progress({ kind: 'throttled', ...placeOf(task), reason });
+    isReported = true;
     await sleepOrThrow(loadPauseMs, work.signal);
   }
 }

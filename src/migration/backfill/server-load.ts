@@ -28,7 +28,7 @@ export class ServerLoad {
   readonly #connection: Connection;
   #status: ServerStatus | undefined;
   #others = 0;
-  #looks = 0;
+  #throttledChecks = 0;
 
   constructor(connection: Connection) {
     this.#connection = connection;
@@ -50,26 +50,28 @@ export class ServerLoad {
       rows.map((row) => [String(row['Variable_name']), Number(row['Value'])]),
     );
     this.#others = smoothed(before && this.#others, othersIn(this.#status));
-    const obstacle = loadObstacle(this.#status, before, this.#looks);
-    this.#looks = obstacle === undefined ? 0 : this.#looks + 1;
+    const obstacle = loadObstacle(this.#status, before, this.#throttledChecks);
+    this.#throttledChecks = obstacle === undefined ? 0 : this.#throttledChecks + 1;
     return obstacle;
   }
 }
 
 /**
- * Returns the reason to wait, given the current and previous status. `looks` counts the consecutive checks that found
- * one. Pure.
+ * Returns the reason to wait, given the current and previous status. `throttledChecks` counts the consecutive checks
+ * that found one. Pure.
  */
 export function loadObstacle(
   status: ServerStatus,
   before: ServerStatus | undefined,
-  looks = 0,
+  throttledChecks = 0,
 ): string | undefined {
   const threads = status.Threads_running ?? 0;
   if (threads > mostThreads) return `${threads} statements are running on the server`;
   const pausedNs = status.wsrep_flow_control_paused_ns ?? 0;
   if (pausedNs > (before?.wsrep_flow_control_paused_ns ?? Infinity)) return 'a node of the cluster is behind';
-  return looks < mostFullLooks && isLogFull(status) ? 'the redo log of the server is nearly full' : undefined;
+  return throttledChecks < mostFullLooks && isLogFull(status)
+    ? 'the redo log of the server is nearly full'
+    : undefined;
 }
 
 function isLogFull(status: ServerStatus): boolean {

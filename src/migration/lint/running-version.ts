@@ -35,7 +35,7 @@ export interface VersionPlace extends ReplayPlace {
 export class RunningVersion {
   readonly #place: VersionPlace;
   readonly #baseline: Baseline;
-  readonly #standings: readonly Standing[];
+  readonly #trackers: readonly Standing[];
   readonly #isRecorded: boolean;
   #known: Schema;
   /** The current rows of the baseline's tables. */
@@ -48,7 +48,7 @@ export class RunningVersion {
   constructor(place: VersionPlace, baseline: Baseline, known: Schema) {
     this.#place = place;
     this.#baseline = baseline;
-    this.#standings = baseline.statements.map(standingOf);
+    this.#trackers = baseline.statements.map(standingOf);
     this.#isRecorded = baseline.statements.length + baseline.untried.length > 0;
     this.#known = known;
     this.#rows = baseline.rows;
@@ -66,7 +66,7 @@ export class RunningVersion {
   async after(step: Step, change: Changed): Promise<Finding[]> {
     const names = lostNames({ known: this.#known, changed: change.changed });
     this.#circumstances.set(step, circumstancesOf(change.changed, names));
-    const unheard = this.#unheard();
+    const unheard = this.#alreadyFailing();
     const found = this.#isRecorded ? await this.#send(step, change) : this.#requiredColumns(step, change);
     if (names.length > 0)
       this.#lost.push({ step, names, unheard: unheard.filter((one) => !this.#broke(one, step)) });
@@ -80,7 +80,7 @@ export class RunningVersion {
   }
 
   async #send(step: Step, { changed }: Changed): Promise<Finding[]> {
-    const standings = this.#standings;
+    const standings = this.#trackers;
     const seen = { tables: this.#baseline.tables, rows: this.#rows, madeUp: this.#place.madeUp ?? [] };
     const { broken, rows } = await replayAll(this.#place, {
       step,
@@ -98,8 +98,8 @@ export class RunningVersion {
   }
 
   /** Returns the statements whose replay shows nothing, because they already fail. */
-  #unheard(): RecordedStatement[] {
-    const refused = this.#standings.filter(({ refusal }) => refusal !== undefined);
+  #alreadyFailing(): RecordedStatement[] {
+    const refused = this.#trackers.filter(({ refusal }) => refusal !== undefined);
     return [...refused.map(({ known }) => known), ...this.#baseline.untried].map(({ recorded }) => recorded);
   }
 

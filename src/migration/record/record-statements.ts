@@ -63,7 +63,7 @@ export async function recordStatements(options: RecordOptions): Promise<Statemen
     const follower = new LogFollower({ database, ...(accounts === undefined ? {} : { accounts }) });
     progress({ kind: 'recording' });
     await gather(log, { follower, collection }, AbortSignal.any([signal, AbortSignal.timeout(durationMs)]));
-    await log.putBack();
+    await log.restore();
     progress({ kind: 'ended' });
     return await recordOf(log.connection, collection);
   } catch (error) {

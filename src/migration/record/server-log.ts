@@ -73,18 +73,18 @@ export class ServerLog {
   readonly #target: Target;
   readonly #guard: Target;
   /** Resolves when everything is restored. */
-  readonly #isBack: Promise<void>;
+  readonly #restored: Promise<void>;
   #ended = false;
 
-  private constructor(target: Target, guard: Target, isBack: Promise<void>) {
+  private constructor(target: Target, guard: Target, restored: Promise<void>) {
     this.#target = target;
     this.#guard = guard;
-    this.#isBack = isBack;
-    // `putBack` handles a rejection.
+    this.#restored = restored;
+    // `restore` handles a rejection.
     const end = (): void => {
       this.#ended = true;
     };
-    isBack.then(end, end);
+    restored.then(end, end);
   }
 
   /**
@@ -112,8 +112,8 @@ export class ServerLog {
       `CREATE TABLE ${marker} ENGINE = Aria AS SELECT @@GLOBAL.log_output AS log_output`,
     );
     const guard = await connect(url);
-    const isBack = guardLog(guard.connection, limitSeconds);
-    const opened = new ServerLog(target, guard, isBack);
+    const restored = guardLog(guard.connection, limitSeconds);
+    const opened = new ServerLog(target, guard, restored);
     try {
       await opened.#guardWaits();
       await connection.query(`CREATE TABLE ${nextLog} LIKE ${log}`);
@@ -183,7 +183,7 @@ export class ServerLog {
    * Restores everything, and keeps the connection open.
    * @throws OperationError if that fails
    */
-  async putBack(): Promise<void> {
+  async restore(): Promise<void> {
     const patience = new AbortController();
     try {
       // A lost connection has already released the lock.
@@ -191,16 +191,16 @@ export class ServerLog {
       const tooLong = sleepOrThrow(putBackTimeoutMs, patience.signal).then(() => {
         throw new Error(`no response for ${putBackTimeoutMs / 1_000} s`);
       });
-      await Promise.race([this.#isBack, tooLong]);
+      await Promise.race([this.#restored, tooLong]);
     } catch {
       // The guard connection was killed, so this connection restores the log.
-      await this.#putBackHere();
+      await this.#restoreHere();
     } finally {
       patience.abort();
     }
   }
 
-  async #putBackHere(): Promise<void> {
+  async #restoreHere(): Promise<void> {
     try {
       await putBackLeftover(this.connection);
     } catch (error) {
@@ -215,7 +215,7 @@ export class ServerLog {
   /** Restores everything if necessary, and disconnects. */
   async close(): Promise<void> {
     try {
-      await this.putBack();
+      await this.restore();
     } finally {
       await disconnect(this.#target);
       await disconnect(this.#guard);

@@ -62,11 +62,11 @@ export type Foresight =
   | { readonly kind: 'unknown'; readonly reason: string };
 
 /** Predicts the effects of the pending statements. It rejects only if the signal is aborted. */
-export async function foresee(question: Question): Promise<Foresight> {
-  const { signal } = question;
+export async function foresee(request: Question): Promise<Foresight> {
+  const { signal } = request;
   try {
-    const settings = await readLiveSettings(question.connection, question.database);
-    return await fromHistoryOrCopy(question, settings);
+    const settings = await readLiveSettings(request.connection, request.database);
+    return await fromHistoryOrCopy(request, settings);
   } catch (error) {
     signal.throwIfAborted();
     return { kind: 'unknown', reason: reasonOf(error) };
@@ -77,10 +77,10 @@ export async function foresee(question: Question): Promise<Foresight> {
  * Returns where the live schema differs from what `applied` produces.
  * @throws Error if there can be no shadow, or a statement behaves differently there
  */
-export async function historyDrift(question: Omit<Question, 'pending' | 'settings'>): Promise<Drift[]> {
-  const { applied, live } = question;
-  const settings = await readLiveSettings(question.connection, question.database);
-  const history = await rehearseOnce(question, settings, undefined, applied);
+export async function historyDrift(request: Omit<Question, 'pending' | 'settings'>): Promise<Drift[]> {
+  const { applied, live } = request;
+  const settings = await readLiveSettings(request.connection, request.database);
+  const history = await rehearseOnce(request, settings, undefined, applied);
   const open = history.steps.findIndex(isOpen);
   const step = applied[open];
   if (step === undefined) return driftFrom(history, applied, live);
@@ -117,20 +117,20 @@ function driftFrom({ steps, end }: Rehearsal, applied: readonly Step[], live: Sc
  * @throws Error if there can be no shadow
  */
 export async function rehearsedHistory(
-  question: Omit<Question, 'pending' | 'settings' | 'live'>,
+  request: Omit<Question, 'pending' | 'settings' | 'live'>,
 ): Promise<readonly Rehearsed[]> {
-  const settings = await readLiveSettings(question.connection, question.database);
-  return (await rehearseOnce(question, settings, undefined, question.applied)).steps;
+  const settings = await readLiveSettings(request.connection, request.database);
+  return (await rehearseOnce(request, settings, undefined, request.applied)).steps;
 }
 
-async function fromHistoryOrCopy(question: Question, settings: LiveSettings): Promise<Foresight> {
-  const { applied, pending, live } = question;
+async function fromHistoryOrCopy(request: Question, settings: LiveSettings): Promise<Foresight> {
+  const { applied, pending, live } = request;
   const found = fingerprintOf(live);
-  const history = await begin(question, settings, [...applied, ...pending]);
+  const history = await begin(request, settings, [...applied, ...pending]);
   if ((await history.steps.at(applied.length))?.before === found)
     return { kind: 'known', steps: foreseen(history, applied.length), drift: [] };
-  const drift = await driftOf(question, settings, await history.end);
-  const copy = await rehearseOnce(question, settings, found, pending);
+  const drift = await driftOf(request, settings, await history.end);
+  const copy = await rehearseOnce(request, settings, found, pending);
   const rehearsing = { steps: endedSteps(copy), end: Promise.resolve(copy), abandon: () => undefined };
   return copy.steps[0]?.before === found
     ? { kind: 'known', steps: foreseen(rehearsing, 0), drift }
@@ -146,26 +146,26 @@ interface Rehearsing {
 }
 
 /** Starts a dry run of the history, unless its result is cached. */
-async function begin(question: Question, live: LiveSettings, steps: readonly Step[]): Promise<Rehearsing> {
-  const known = await keptRehearsal(question, live, undefined, steps);
+async function begin(request: Question, live: LiveSettings, steps: readonly Step[]): Promise<Rehearsing> {
+  const known = await keptRehearsal(request, live, undefined, steps);
   if (known) return { steps: endedSteps(known), end: Promise.resolve(known), abandon: () => undefined };
   const abandoned = new AbortController();
-  const told = new RehearsedSteps();
-  const signal = AbortSignal.any([question.signal, abandoned.signal]);
-  const programme = { fromCopy: false, settings: [], steps, told: (step: Rehearsed) => told.add(step) };
+  const results = new RehearsedSteps();
+  const signal = AbortSignal.any([request.signal, abandoned.signal]);
+  const programme = { fromCopy: false, settings: [], steps, told: (step: Rehearsed) => results.add(step) };
   const work = async (): Promise<Rehearsal> => {
     try {
-      const made = await performRehearsal({ ...question, signal }, live, programme);
-      await keepMade(question, live, { base: undefined, steps, made });
+      const made = await performRehearsal({ ...request, signal }, live, programme);
+      await keepMade(request, live, { base: undefined, steps, made });
       return made;
     } finally {
-      told.end();
+      results.end();
     }
   };
   const end = work();
   // This prevents an unhandled rejection. A caller that awaits `end` still gets the error.
   end.catch(() => undefined);
-  return { steps: told, end, abandon: () => abandoned.abort() };
+  return { steps: results, end, abandon: () => abandoned.abort() };
 }
 
 function endedSteps({ steps }: Rehearsal): RehearsedSteps {
@@ -196,8 +196,8 @@ function foreseen({ steps, end, abandon }: Rehearsing, first: number): ForeseenS
 }
 
 /** Only a history that runs to its end defines the expected schema. */
-async function driftOf(question: Question, settings: LiveSettings, history: Rehearsal): Promise<Drift[]> {
-  const { applied, live } = question;
+async function driftOf(request: Question, settings: LiveSettings, history: Rehearsal): Promise<Drift[]> {
+  const { applied, live } = request;
   if (applied.length === 0 || history.steps.length <= applied.length) return [];
-  return driftFrom(await rehearseOnce(question, settings, undefined, applied), applied, live);
+  return driftFrom(await rehearseOnce(request, settings, undefined, applied), applied, live);
 }

@@ -39,65 +39,65 @@ export interface Asked {
  * Returns a dry run that starts from an empty database, or from a copy of the live schema with the fingerprint `base`.
  */
 export async function rehearseOnce(
-  question: Asked,
+  request: Asked,
   live: LiveSettings,
   base: string | undefined,
   steps: readonly Step[],
 ): Promise<Rehearsal> {
-  const known = await keptRehearsal(question, live, base, steps);
+  const known = await keptRehearsal(request, live, base, steps);
   if (known) return known;
-  const settings = base === undefined ? [] : (question.settings ?? []);
-  const made = await performRehearsal(question, live, { fromCopy: base !== undefined, settings, steps });
-  await keepMade(question, live, { base, steps, made });
+  const settings = base === undefined ? [] : (request.settings ?? []);
+  const made = await performRehearsal(request, live, { fromCopy: base !== undefined, settings, steps });
+  await keepMade(request, live, { base, steps, made });
   return made;
 }
 
 export async function keptRehearsal(
-  question: Asked,
+  request: Asked,
   live: LiveSettings,
   base: string | undefined,
   steps: readonly Step[],
 ): Promise<Rehearsal | undefined> {
-  const { cache } = question.shadow;
-  return cache === undefined ? undefined : readRehearsal(cache, keyOf(question, live, { base, steps }));
+  const { cache } = request.shadow;
+  return cache === undefined ? undefined : readRehearsal(cache, keyOf(request, live, { base, steps }));
 }
 
 export async function keepMade(
-  question: Asked,
+  request: Asked,
   live: LiveSettings,
   { made, ...what }: { base: string | undefined; steps: readonly Step[]; made: Rehearsal },
 ): Promise<void> {
-  const { cache } = question.shadow;
-  if (cache !== undefined) await keepRehearsal(cache, keyOf(question, live, what), made);
+  const { cache } = request.shadow;
+  if (cache !== undefined) await keepRehearsal(cache, keyOf(request, live, what), made);
 }
 
 function keyOf(
-  question: Asked,
+  request: Asked,
   live: LiveSettings,
   { base, steps }: { base: string | undefined; steps: readonly Step[] },
 ): string {
-  const settings = base === undefined ? [] : (question.settings ?? []);
+  const settings = base === undefined ? [] : (request.settings ?? []);
   const hashes = steps.map(({ file, statement }) => [file.version, statement.replacedHash ?? statement.hash]);
-  const times = [...(question.times ?? [])];
-  return cacheKey([live, question.session, base, settings.map(({ hash }) => hash), hashes, times]);
+  const times = [...(request.times ?? [])];
+  return cacheKey([live, request.session, base, settings.map(({ hash }) => hash), hashes, times]);
 }
 
 interface Programme {
   readonly fromCopy: boolean;
   /** Reads the whole schema after every statement. */
   readonly thorough?: true;
-  readonly told?: (step: Rehearsed) => void;
+  readonly onStep?: (step: Rehearsed) => void;
   readonly settings: readonly Statement[];
   readonly steps: readonly Step[];
 }
 
 export async function performRehearsal(
-  asked: Asked,
+  request: Asked,
   live: LiveSettings,
-  programme: Programme,
+  program: Programme,
 ): Promise<Rehearsal> {
-  const { shadow: where, connection, database, session, signal, times } = asked;
-  const { fromCopy, settings, steps, thorough = false, told } = programme;
+  const { shadow: where, connection, database, session, signal, times } = request;
+  const { fromCopy, settings, steps, thorough = false, onStep } = program;
   await requireServer(where, live);
   const objects = fromCopy ? await dumpSchema(connection, database) : [];
   const texts = [...settings, ...steps.map(({ statement }) => statement), ...objects].map(
@@ -120,11 +120,11 @@ export async function performRehearsal(
       migrators: live.migrators ?? [],
       asksInstant: live.stopsCluster === true,
     };
-    return rehearse(stage, steps, { settings, thorough, ...(told ? { told } : {}) });
+    return rehearse(stage, steps, { settings, thorough, ...(onStep ? { onStep } : {}) });
   });
   if (made) return made;
   if (thorough) throw new Error('the schema of the shadow database changes by itself');
-  return await performRehearsal(asked, live, { fromCopy, settings, steps, thorough: true });
+  return await performRehearsal(request, live, { fromCopy, settings, steps, thorough: true });
 }
 
 /** @throws Error if no mariadbd of the live server's series is installed */

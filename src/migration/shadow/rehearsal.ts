@@ -108,7 +108,7 @@ export interface RehearsalOptions {
   readonly settings?: readonly Statement[];
   readonly thorough?: boolean;
   /** Called with each step's result as soon as it is known. */
-  readonly told?: (step: Rehearsed) => void;
+  readonly onStep?: (step: Rehearsed) => void;
 }
 
 /**
@@ -119,7 +119,7 @@ export interface RehearsalOptions {
 export async function rehearse(
   stage: Stage,
   steps: readonly Step[],
-  { settings = [], thorough = false, told = () => undefined }: RehearsalOptions = {},
+  { settings = [], thorough = false, onStep = () => undefined }: RehearsalOptions = {},
 ): Promise<Rehearsal | undefined> {
   const connection = await stage.shadow.connect();
   const reader = await beginReading(stage, thorough);
@@ -145,7 +145,7 @@ export async function rehearse(
       now: await schemaAfter(reader, executed),
     });
     rehearsed.push(outcome);
-    told(outcome);
+    onStep(outcome);
     if (outcome.after === undefined) break;
     files.ran(mayLeaveTraces(step.statement.sql, outcome), executed.counts);
     before = outcome.after;

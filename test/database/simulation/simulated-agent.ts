@@ -53,8 +53,8 @@ export class SimulatedAgent {
 
   /** Whether writes belong here, as it tells a proxy. */
   tell(proxy: string): boolean {
-    const belongsHere = this.#member?.takesWrites === true;
-    this.#proxies?.tell(proxy, belongsHere);
+    const belongsHere = this.#member?.acceptsWrites === true;
+    this.#proxies?.recordCheck(proxy, belongsHere);
     return belongsHere;
   }
 
@@ -107,7 +107,7 @@ export class SimulatedAgent {
       server: this.#asServer(process),
       keeper: this.#keeper,
       inspect: async (member) => agentOf(member)?.answer(this),
-      ask: async (member) => {
+      fetchState: async (member) => {
         const state = await agentOf(member)?.answer(this);
         return state?.life === undefined ? undefined : state;
       },

@@ -14,7 +14,7 @@ const TAKES = 300;
 const { rows, text } = ServerSession.prototype;
 
 Object.defineProperty(LeaseKeeper.prototype, 'validFor', { get: () => Infinity });
-LeaseKeeper.prototype.heardOfPrimary = () => undefined;
+LeaseKeeper.prototype.sawPrimaryAlive = () => undefined;
 
 ServerSession.prototype.rows = function (sql, values) {
   return sql === 'STOP SLAVE IO_THREAD' ? Promise.resolve([]) : rows.call(this, sql, values);
