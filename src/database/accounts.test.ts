@@ -61,7 +61,7 @@ const before: DatabaseAccounts = {
   ],
 };
 
-test('the administrator logs in at the server itself only, wherever the others may come from', () => {
+test('the administrator logs in only locally, whatever hosts the other accounts have', () => {
   const made: readonly string[] = accountsSql(before, anywhere).match(/USER `[^ ]+/g) ?? [];
   const ofAdmin = made.filter((name) => name.includes(`\`${adminUser}\``));
   assert.deepEqual(ofAdmin, ['USER `holdfast`@`127.0.0.1`', 'USER `holdfast`@`localhost`']);
@@ -88,7 +88,7 @@ test('a change touches only the accounts that differ', () => {
   assert.deepEqual(accountsChangeSql(before, before), []);
 });
 
-test("a new password leaves the account's rights alone, and the administrator is last", () => {
+test("a new password keeps the account's privileges, and the administrator changes last", () => {
   const after = {
     ...before,
     admin: { user: adminUser, password: 'a2' },

@@ -26,7 +26,7 @@ test('a URL is read back as it was built, whatever the user, password and databa
   );
 });
 
-test('a database that a URL would take for a step along its path is refused', () => {
+test('a database name that is a relative path segment in a URL is refused', () => {
   const server = { user: 'u', password: '', host: 'db', port: 3306 };
   for (const database of ['.', '..']) assert.throws(() => connectionUrl({ ...server, database }), UserError);
 });
@@ -38,7 +38,7 @@ test('a shown URL has no password', () => {
   assert.equal(redacted('mysql://u:half%zzsecret@db/x'), '(a URL that cannot be read)');
 });
 
-test('the error for a URL that cannot be read holds nothing of it', () => {
+test('the error for an invalid URL contains nothing of it', () => {
   const wrong = [
     'secret',
     'postgres://u:secret@db/x',

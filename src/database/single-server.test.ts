@@ -33,7 +33,7 @@ test('a socket path that is too long for the system is refused', () => {
   assert.throws(() => singleServer({ ...options, socketPath: `/${'é'.repeat(54)}` }), UserError);
 });
 
-test('in a container it listens everywhere, and what is written at each start lies elsewhere', () => {
+test('in a container it listens on every address, and the generated files are in a separate folder', () => {
   const { defaultsFile, paths } = singleServer({
     ...options,
     scratch: '/run/holdfast',

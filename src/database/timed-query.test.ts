@@ -7,7 +7,7 @@ const answering = (answer: Promise<unknown>): Connection =>
   ({ query: () => answer }) as unknown as Connection;
 const silent = answering(new Promise(() => undefined));
 
-test('a question is answered, or ends with its time or its connection', async () => {
+test('a query returns, or fails on its timeout or when its connection closes', async () => {
   const rows = [{ one: 1 }];
   const question = { sql: 'SELECT 1 AS one', timeout: 60_000 };
   assert.deepEqual(await timedQuery(answering(Promise.resolve([rows])), question), rows);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isAtomicSchemaChange, readsSession, refusal, setsSession } from './allowed-statement.ts';
 
-test('what would take the transaction or the tables out of our hands is refused', () => {
+test('statements that take the transaction or the tables away from the migrator are refused', () => {
   for (const sql of [
     'commit',
     'ROLLBACK',
@@ -50,7 +50,7 @@ test('a file that only a client could read is refused, one that the server reads
   assert.equal(refusal("LOAD DATA INFILE '/srv/a.csv' INTO TABLE t"), undefined);
 });
 
-test('a function that tells of the statement before it needs that in the same body', () => {
+test('a function that reports on the previous statement needs that statement in the same body', () => {
   for (const sql of ['SET @n = ROW_COUNT()', 'INSERT INTO t SELECT found_rows ()'])
     assert.match(refusal(sql) ?? '', /would report on the journal.* BEGIN NOT ATOMIC/, sql);
   for (const sql of [
@@ -112,7 +112,7 @@ test('only a change of one object counts as atomic and visible', () => {
   }
 });
 
-test('what a statement leaves in or takes from the connection is seen', () => {
+test('statements that set or read session state are recognized', () => {
   assert.ok(setsSession('SET NAMES utf8'));
   assert.ok(setsSession('SET @a = 1, sql_mode = ""'));
   assert.ok(setsSession(String.raw`/*M!999999\- enable the sandbox mode */ /*!40101 SET @a = @@b */`));

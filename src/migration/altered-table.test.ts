@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { alteredTable, chosenAlgorithm } from './altered-table.ts';
 
-test('the table of an alteration is found behind its words', () => {
+test("the altered table is found after the statement's keywords", () => {
   const names = [
     'ALTER TABLE members ADD a INT',
     'alter /* why */ online ignore table if exists `members` add a int',
@@ -17,7 +17,7 @@ test('the table of an alteration is found behind its words', () => {
   assert.deepEqual(new Set(names), new Set(['members']));
 });
 
-test('other statements alter none', () => {
+test('other statements alter no table', () => {
   for (const sql of [
     'CREATE TABLE members (id INT)',
     'DROP TABLE members',
@@ -27,7 +27,7 @@ test('other statements alter none', () => {
     assert.equal(alteredTable(sql), undefined);
 });
 
-test('the way that a statement chooses itself is told', () => {
+test('the algorithm that a statement chooses itself is recognized', () => {
   assert.deepEqual(
     [
       'ALTER TABLE members FORCE, ALGORITHM=COPY',

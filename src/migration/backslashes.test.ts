@@ -10,7 +10,7 @@ function unclear(sql: string, mode: string): string[] {
   return unclearBackslashes(files, mode);
 }
 
-test('a backslash is unclear only where the server reads it otherwise than the splitter', () => {
+test('a backslash is ambiguous only if the server reads it differently than the splitter', () => {
   const sql = String.raw`SELECT 1; SELECT 'a\'b';`;
   assert.deepEqual(unclear(sql, strict), []);
   assert.match(unclear(sql, `${strict},NO_BACKSLASH_ESCAPES`).join(), /^V1__x\.sql:1: statement 2 has/);
@@ -20,12 +20,12 @@ test('a backslash is unclear only where the server reads it otherwise than the s
   );
 });
 
-test('a name with a backslash is unclear where double quotes are for names', () => {
+test('a name with a backslash is ambiguous under ANSI_QUOTES', () => {
   assert.equal(unclear(String.raw`SELECT "a\"b";`, 'REAL_AS_FLOAT,ANSI_QUOTES').length, 1);
   assert.deepEqual(unclear(String.raw`SELECT 'a\'b', '{"a": "b\n"}';`, 'ANSI_QUOTES'), []);
 });
 
-test('a file that sets sql_mode first says itself how its backslashes are meant', () => {
+test('a file that first sets sql_mode defines the meaning of its backslashes', () => {
   const sql = String.raw`SET sql_mode = 'STRICT_TRANS_TABLES'; SELECT 'a\'b';`;
   assert.deepEqual(unclear(sql, 'NO_BACKSLASH_ESCAPES'), []);
   assert.equal(unclear(String.raw`SELECT '\\'; ${sql}`, 'NO_BACKSLASH_ESCAPES').length, 1);

@@ -22,7 +22,7 @@ function reached(sql: string, ...before: string[]): string {
   return [...new Set(tables.map(({ database, table }) => `${database}.${table}`))].join(' ');
 }
 
-test('a statement changes what it names behind INTO, before SET and behind DELETE, not what it reads', () => {
+test('a statement modifies the tables after INTO, before SET and after DELETE, but not those that it reads', () => {
   for (const [sql, expected] of [
     ['INSERT INTO log.t (a) SELECT a FROM other.b', 'log.t'],
     ['INSERT IGNORE `my log` . t VALUES (1.5)', 'my log.t'],
@@ -41,7 +41,7 @@ test('a statement changes what it names behind INTO, before SET and behind DELET
     assert.equal(reached(sql), expected, sql);
 });
 
-test('a text that is executed changes what its pieces name, or a table that is not known', () => {
+test('dynamic SQL modifies the tables that its pieces name, or an unknown table', () => {
   assert.equal(reached("EXECUTE IMMEDIATE 'INSERT INTO log.t VALUES (1)'"), 'log.t');
   assert.equal(
     reached('EXECUTE s', "SET @s = CONCAT('DELETE FROM ', 'log.t')", 'PREPARE s FROM @s'),
@@ -50,14 +50,14 @@ test('a text that is executed changes what its pieces name, or a table that is n
   assert.equal(reached("EXECUTE IMMEDIATE CONCAT('INSERT INTO ', @d, '.t VALUES (1)')"), '.t');
 });
 
-test('what triggers, routines and views of its own lead to is changed, too, if the statement comes to them', () => {
+test('tables reached through triggers, routines and views count as modified too', () => {
   assert.equal(reached('INSERT INTO member VALUES (1)'), 'audit.member');
   assert.equal(reached('INSERT INTO entry VALUES (1)'), 'audit.entry');
   assert.equal(reached('INSERT INTO older VALUES (1)'), 'past.m');
   assert.equal(reached('INSERT INTO t SELECT id FROM older'), '');
 });
 
-test('what a statement makes, alters or drops belongs to the database that stands before its name', () => {
+test('a created, altered or dropped object belongs to the database that qualifies its name', () => {
   for (const [sql, expected] of [
     ['ALTER TABLE log.t ADD INDEX (a)', 'log.t'],
     ['DROP TABLE IF EXISTS `log`.t, u', 'log.t'],

@@ -10,7 +10,7 @@ function dependent(sql: string): boolean {
   return clockTimes(files, [row]).get('1') === 5;
 }
 
-test('a file whose statements are put together by the clock is tried at its own time', () => {
+test('a file that builds statements from the clock is replayed at its original time', () => {
   assert.ok(dependent("EXECUTE IMMEDIATE CONCAT('CREATE TABLE log_', YEAR(NOW()), ' (id INT)')"));
   assert.ok(dependent("SET @y = YEAR(CURRENT_DATE); PREPARE s FROM CONCAT('…', @y); EXECUTE s;"));
   assert.ok(dependent('CALL next_month();'));

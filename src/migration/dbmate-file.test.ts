@@ -11,7 +11,7 @@ test('a section ends where the other begins, or with the file', () => {
   assert.equal(readUpSections('-- x\n--migrate:up\nSELECT 1;').text, '\n--migrate:up\nSELECT 1;');
 });
 
-test('every section that applies something is read, in the lines where it stands', () => {
+test('every up section is read, with its original line numbers', () => {
   const down = '-- migrate:down\nDROP TABLE a;\n';
   const text = `-- migrate:up\nSELECT 1;\n${down}-- dbmate:up transaction:true\nSELECT 2;\n`;
   const expected = '-- migrate:up\nSELECT 1;\n\n\n-- dbmate:up transaction:true\nSELECT 2;\n';
@@ -19,7 +19,7 @@ test('every section that applies something is read, in the lines where it stands
   assert.equal(readUpSections(text).text, expected);
 });
 
-test('of any mixture of sections exactly the lines that apply something are left', () => {
+test('from any mixture of sections exactly the up lines remain', () => {
   const section = fc.record({
     isUp: fc.boolean(),
     lines: fc.array(fc.constantFrom('SELECT 1;', '', '-- x')),
@@ -36,7 +36,7 @@ test('of any mixture of sections exactly the lines that apply something are left
   );
 });
 
-test('what dbmate would not run is told with its line', () => {
+test('what dbmate would not run is reported with its line', () => {
   const problems = (text: string): unknown[] =>
     readUpSections(text).problems.map(({ line, message }) => [line, message]);
   assert.deepEqual(problems('-- x\nSELECT 1;\n-- migrate:up\nSELECT 2;'), [
@@ -53,14 +53,14 @@ test('what dbmate would not run is told with its line', () => {
   assert.deepEqual(problems('-- migrate:up transaction: False -- an index\n'), []);
 });
 
-test('a section without a transaction is known by its mark, or by a line for it', () => {
+test('a section without a transaction is recognized by its directive or by a separate line', () => {
   const isWithout = (text: string): boolean => readUpSections(text).withoutTransaction;
   assert.ok(isWithout('-- migrate:up\n-- migrate:down\n-- migrate:up transaction:false'));
   assert.ok(isWithout('-- dbmate transaction:false\n-- migrate:up\n'));
   assert.ok(!isWithout('-- migrate:up\n-- migrate:down transaction:false'));
 });
 
-test('only a mark at the beginning of a line counts', () => {
+test('only a directive at the start of a line counts', () => {
   assert.ok(hasUpMark('-- migrate:up'));
   assert.ok(hasUpMark('SELECT 1;\n-- migrate:up transaction:false\n'));
   assert.ok(!hasUpMark("SELECT '-- migrate:up'"));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { keepAlive } from './keep-alive.ts';
 
-/** Answers when it is told to. */
+/** A connection that responds only when the test says so. */
 class FakeConnection {
   asked = 0;
   #answer: PromiseWithResolvers<void> = Promise.withResolvers();
@@ -21,7 +21,7 @@ class FakeConnection {
   }
 }
 
-test('a connection that waits is asked again and again, one that is at work once, one that has ended no more', async (context) => {
+test('an idle connection is pinged repeatedly, a busy one once, and a closed one never again', async (context) => {
   context.mock.timers.enable({ apis: ['setInterval'] });
   const connection = new FakeConnection();
   keepAlive(connection as unknown as Connection);

@@ -8,14 +8,14 @@ function differs(drift: Drift, known: Partial<Known> = {}): boolean {
   return unknownDrift([drift], { ...nothing, ...known }).length > 0;
 }
 
-test('what belongs to others is no difference, unless the files make it as well', () => {
+test("another application's objects are not drift, unless the files create them too", () => {
   const others = new Set(['table blog']);
   assert.ok(!differs({ object: 'table blog', found: 'a' }, { others }));
   assert.ok(differs({ object: 'table blog', expected: 'a', found: 'b' }, { others }));
   assert.ok(differs({ object: 'table shop', found: 'a' }, { others }));
 });
 
-test('who has made something, and in which session, is a difference only where Holdfast has run its file', () => {
+test("a different definer or session is drift only if Holdfast ran the object's file", () => {
   const made = (by: string, mode: string): string =>
     `ROUTINE_DEFINITION: x\nSQL_MODE: ${mode}\nDEFINER: ${by}`;
   const drift = { object: 'procedure p', expected: made('a', 'ANSI'), found: made('b', ''), by: '1' };
@@ -24,7 +24,7 @@ test('who has made something, and in which session, is a difference only where H
   assert.ok(differs({ ...drift, found: 'ROUTINE_DEFINITION: y' }, { counted: new Set(['1']) }));
 });
 
-test('partitions are no difference where the database itself changes them', () => {
+test('partitions are not drift if the database rotates them itself', () => {
   const table = (columns: string, ...names: string[]): string =>
     `CREATE TABLE \`v\` (\n${columns}\n) ENGINE=InnoDB\n PARTITION BY RANGE (\`a\`)\n(${names.map((name) => `PARTITION ${name}`).join(',\n ')})`;
   const drift = { object: 'table v', expected: table('a', 'p1', 'p2'), found: table('a', 'p2', 'p3') };

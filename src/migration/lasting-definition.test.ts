@@ -8,7 +8,7 @@ function withPartitions(...lines: string[]): string {
   return [`${table} WITH SYSTEM VERSIONING`, ` PARTITION BY SYSTEM_TIME ${lines.join('\n')}`].join('\n');
 }
 
-test('a counter, the beginning of a history and partitions that the server adds do not count', () => {
+test('counters, the start of system time and automatic partitions do not count', () => {
   assert.equal(lastingDefinition(table.replace('InnoDB', 'InnoDB AUTO_INCREMENT=9')), table);
   const from = (day: string): string =>
     withPartitions(`INTERVAL 1 DAY STARTS TIMESTAMP'${day} 00:00:00'`, 'PARTITIONS 3');

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { array, assert as check, constantFrom, property } from 'fast-check';
 import { lineDifference } from './line-difference.ts';
 
-test('what is only in one text is marked, with its neighbours', () => {
+test('lines that are in only one text are marked, with their context', () => {
   assert.deepEqual(lineDifference('a\nb\nc\nd\ne', 'a\nb\nx\nd\ne'), ['  b', '- c', '+ x', '  d']);
   assert.deepEqual(lineDifference('a\nb', 'a\nb'), []);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formerLockName, lockName } from './lock-name.ts';
 
-test('databases whose long names begin alike have locks of their own, of which the server takes the names', () => {
+test('databases whose long names share a prefix have separate locks with valid names', () => {
   const [first, second] = [`${'customer_'.repeat(6)}1`, `${'customer_'.repeat(6)}2`];
   assert.equal(formerLockName(first), formerLockName(second));
   assert.notEqual(lockName(first), lockName(second));

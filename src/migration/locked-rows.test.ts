@@ -14,7 +14,7 @@ const line = (told: Partial<PlanLine>): PlanLine => ({
   ...told,
 });
 
-test('rows that are read stay locked: as many as the live server says', () => {
+test("the number of locked rows comes from the live server's plan", () => {
   assert.deepEqual(mostLocked([line({ table: 'm', rows: '900000' })], reading), {
     ...members,
     rows: 900_000,
@@ -25,7 +25,7 @@ test('rows that are read stay locked: as many as the live server says', () => {
   assert.equal(mostLocked([line({ select_type: 'INSERT', rows: null })], reading), undefined);
 });
 
-test('on a shadow, whose tables are empty, all rows count where no index could help', () => {
+test('on a shadow, whose tables are empty, all rows count if no index is usable', () => {
   const onShadow = { ...reading, isLive: false };
   assert.deepEqual(mostLocked([line({})], onShadow), members);
   assert.deepEqual(
@@ -35,7 +35,7 @@ test('on a shadow, whose tables are empty, all rows count where no index could h
   assert.equal(mostLocked([line({ type: 'range', possible_keys: 'PRIMARY' })], onShadow), undefined);
 });
 
-test('of a table that is made from a query, the query is explained', () => {
+test('for CREATE TABLE ... SELECT the query is explained', () => {
   assert.equal(explainable('CREATE TABLE a (id INT) AS SELECT 1'), 'SELECT 1');
   assert.equal(explainable('CREATE TABLE a AS (SELECT 1)'), '(SELECT 1)');
   assert.equal(

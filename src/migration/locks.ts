@@ -1,6 +1,6 @@
 /**
- * Takes both migration locks: GET_LOCK on the connection that runs the statements (lock.ts), and then the lease
- * (lease.ts). A migrator that holds both is the only one running. Disposing releases both.
+ * Takes both migration locks: GET_LOCK on the connection that runs the statements, and then the lease (lease.ts).
+ * A migrator that holds both is the only one running. Disposing releases both.
  */
 
 import type { RowDataPacket } from 'mysql2/promise';

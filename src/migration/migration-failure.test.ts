@@ -18,7 +18,7 @@ const byOption = (option: string): MigrationFailure =>
     `The MariaDB server is running with the ${option} option so it cannot execute this statement`,
   );
 
-test('a migration is tried again when its server hands over, has lost its cluster or is gone', () => {
+test('a migration is retried when its server switches over, loses its cluster or is gone', () => {
   const errors = [
     byOption('--read-only'),
     refusal(1047, 'WSREP has not yet prepared node'),
@@ -27,7 +27,7 @@ test('a migration is tried again when its server hands over, has lost its cluste
   assert.deepEqual(errors.filter(needsPerson), []);
 });
 
-test('a migration that no server would take waits for a person', () => {
+test('a migration that no server would accept is a permanent failure', () => {
   const errors = [
     byOption('--secure-file-priv'),
     refusal(1146, 'no table'),

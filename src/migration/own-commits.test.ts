@@ -16,14 +16,14 @@ function made(object: string, expected: string): Parameters<OwnCommits['ran']>[1
   return { isSingle: true, before: 'a', changes: [{ object, expected }] };
 }
 
-/** Whether an INSERT needs no commit before it, when this has run before. */
+/** Returns whether an INSERT needs no commit before it, after `sql` has run. */
 function sufficesAfter(sql: string, expected: Parameters<OwnCommits['ran']>[1]): boolean {
   const commits = new OwnCommits(plain);
   commits.ran(sql, expected);
   return commits.suffices(insert);
 }
 
-test('only what changes rows and nothing else is known not to commit by itself', () => {
+test('only plain DML is known not to commit implicitly', () => {
   for (const sql of [
     insert,
     'replace into t values (1)',
@@ -45,7 +45,7 @@ test('only what changes rows and nothing else is known not to commit by itself',
     assert.ok(!isDataChange(sql), sql);
 });
 
-test('a change of data needs a commit before it on Galera, beside large tables and beside those without transactions', () => {
+test('DML needs a commit before it on Galera, and when there are large or non-transactional tables', () => {
   assert.ok(new OwnCommits(plain).suffices(insert));
   assert.ok(!new OwnCommits(plain).suffices('CALL p()'));
   assert.ok(!new OwnCommits({ ...plain, isCluster: true }).suffices(insert));
@@ -53,7 +53,7 @@ test('a change of data needs a commit before it on Galera, beside large tables a
   assert.ok(!new OwnCommits({ ...plain, notTransactional: ['log'] }).suffices(insert));
 });
 
-test('a table without transactions that the run itself makes is noticed, also behind a comment that names InnoDB', () => {
+test('a non-transactional table that the run creates is detected, even with a comment that names InnoDB', () => {
   const table = (options: string): string => `CREATE TABLE \`t\` (\n  \`a\` int\n) ${options}`;
   assert.ok(sufficesAfter('CREATE TABLE t', made('table t', table('ENGINE=InnoDB DEFAULT CHARSET=utf8mb4'))));
   assert.ok(
@@ -71,7 +71,7 @@ test('a table without transactions that the run itself makes is noticed, also be
   assert.ok(!sufficesAfter('CREATE TABLE t', made('table t', table('DEFAULT CHARSET=utf8mb4'))));
 });
 
-test('what is not known to be one schema change may have made any table, a setting or a change of data none', () => {
+test('an unknown statement may have created any table, but a setting or DML has not', () => {
   assert.ok(!sufficesAfter('CREATE TABLE t', { before: 'a' }));
   assert.ok(!sufficesAfter('CREATE TABLE t', { before: 'a', isSingle: true }));
   assert.ok(!sufficesAfter('CALL p()', { before: 'a', after: 'a', isSingle: false, changes: [] }));
@@ -79,7 +79,7 @@ test('what is not known to be one schema change may have made any table, a setti
   assert.ok(sufficesAfter('SET @two = 2', { before: 'a', after: 'a', isSingle: false, changes: [] }));
 });
 
-test('a change of data that may reach another database needs a commit before it', () => {
+test('DML that may reach another database needs a commit before it', () => {
   const commits = new OwnCommits(plain);
   assert.ok(commits.suffices('INSERT INTO app.t SELECT * FROM old.t'));
   for (const sql of ['INSERT INTO log.t VALUES (1)', 'UPDATE t SET a = other.next_number()'])

@@ -11,7 +11,7 @@ test('placeholders get the values of a flyway.conf, and those without one are na
   });
 });
 
-test('Flyway can be told to leave them, or to know them by other characters', () => {
+test('placeholder replacement can be turned off, or use other delimiters', () => {
   const off = readPlaceholders('flyway.placeholderReplacement=false');
   assert.deepEqual(replacePlaceholders('${x}', off), { text: '${x}', missing: [] });
   const other = readPlaceholders(
@@ -20,7 +20,7 @@ test('Flyway can be told to leave them, or to know them by other characters', ()
   assert.equal(replacePlaceholders('#[x] ${x}', other).text, '1 ${x}');
 });
 
-test('a name may have a colon, as those that Flyway gives a value itself', () => {
+test("a name may contain a colon, like Flyway's built-in placeholders", () => {
   const settings = readPlaceholders('flyway.placeholders.flyway:defaultSchema=app');
   assert.deepEqual(replacePlaceholders("${flyway:defaultSchema} ${a name} ${', x, '}", settings), {
     text: "app ${a name} ${', x, '}",

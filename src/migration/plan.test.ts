@@ -60,7 +60,7 @@ test('everything is run in order on an empty database, and nothing twice', () =>
   assert.deepEqual(planMigrations(two, journalOf(two.files), live), { kind: 'run', files: [] });
 });
 
-test('a file goes on at the statement that is not applied, with its settings repeated', () => {
+test('a file resumes at its first unapplied statement, with its settings repeated', () => {
   const rows = [...journalOf(one.files), ...journalOf(two.files.slice(1), 2)];
   const plan = planMigrations(two, rows, live);
   assert.ok(plan.kind === 'run');
@@ -70,7 +70,7 @@ test('a file goes on at the statement that is not applied, with its settings rep
   );
 });
 
-test('a database ahead of the files is applied', () => {
+test('a database that is ahead of the files counts as applied', () => {
   const statuses = fileStatuses(one, journalOf(two.files));
   assert.deepEqual(
     statuses.map(({ state }) => state),
@@ -80,7 +80,7 @@ test('a database ahead of the files is applied', () => {
   assert.deepEqual(planMigrations(one, journalOf(two.files), live), { kind: 'run', files: [] });
 });
 
-test('a database that is ahead by a contract can not be worked on by what the contract took away from', () => {
+test('a database that is ahead by a contract migration refuses the older version', () => {
   const contract = journalOf(two.files).map((row) =>
     row.version === '2' ? { ...row, isContract: true } : row,
   );
@@ -153,7 +153,7 @@ test('a file that is gone, and one that comes too late, are refused', () => {
   assert.match(late.problems.join(), /V1__a\.sql has not been applied, but the later version 2 has/);
 });
 
-test('an interrupted schema change is found applied or not by the schema', () => {
+test('the schema shows whether an interrupted schema change was applied', () => {
   const rows = ending(journalOf(one.files), { state: 'running', began: true, fingerprintBefore: 'before' });
   const outcome = (fingerprint: string): unknown => {
     const plan = planMigrations(one, rows, { ...live, fingerprint });
@@ -163,7 +163,7 @@ test('an interrupted schema change is found applied or not by the schema', () =>
   assert.equal(outcome('other'), 'applied');
 });
 
-test('an interrupted data change was rolled back, unless a table has no transactions', () => {
+test('interrupted DML was rolled back, unless a table is non-transactional', () => {
   const set = setOf({ 'V1__a.sql': 'UPDATE t SET x = x + 1;' });
   const rows = ending(journalOf(set.files), { state: 'running', began: false });
   const plan = planMigrations(set, rows, live);
@@ -174,7 +174,7 @@ test('an interrupted data change was rolled back, unless a table has no transact
   assert.match(unclear.problems.join(), /can't be known: .* non-transactional tables \(old\)/);
 });
 
-test('an interrupted statement that commits by itself and hides in the schema is left to a human', () => {
+test('an interrupted statement that commits implicitly and leaves no trace is left to the operator', () => {
   for (const sql of ['TRUNCATE t;', 'DROP TABLE a, b;', 'CALL p();']) {
     const set = setOf({ 'V1__a.sql': sql });
     const rows = ending(journalOf(set.files), { state: 'running', began: true });
@@ -184,7 +184,7 @@ test('an interrupted statement that commits by itself and hides in the schema is
   }
 });
 
-test('an interrupted schema change that was edited since is left to a human', () => {
+test('an interrupted schema change that was edited since is left to the operator', () => {
   const rows = ending(journalOf(one.files), { state: 'running', began: true });
   const plan = planMigrations(setOf({ 'V1__a.sql': 'CREATE TABLE z (x INT);' }), rows, live);
   assert.ok(plan.kind === 'refused');
@@ -204,7 +204,7 @@ test('a value that the lost connection had computed stops the file', () => {
   assert.ok(!lost('INSERT INTO t VALUES (1); INSERT INTO u VALUES (LAST_INSERT_ID());', 0));
 });
 
-test('what is at work now is running, what was left is interrupted', () => {
+test('an unfinished file is running while a migrator runs, and interrupted otherwise', () => {
   const rows = ending(journalOf(one.files), { state: 'running' });
   assert.equal(summary(fileStatuses(two, rows), true).state, 'running');
   assert.equal(summary(fileStatuses(two, rows), false).state, 'interrupted');

@@ -12,7 +12,7 @@ function fileOf(sql: string): MigrationFile {
   return file;
 }
 
-/** The row of the first statement of a file, begun and not finished. */
+/** Returns the row of a file's first statement, begun and not finished. */
 function rowOf(file: MigrationFile, change: Partial<JournalRow> = {}): JournalRow {
   return {
     version: file.version,
@@ -47,12 +47,12 @@ function outcome(row: JournalRow, schema: LiveSchema, file = alter): string {
   return recovery.kind === 'unclear' ? recovery.reason : recovery.kind;
 }
 
-test('one schema change is applied when the schema matches the state after it, and not applied when as before it', () => {
+test('a single schema change is applied if the schema matches its after state, and not applied if it matches its before state', () => {
   assert.equal(outcome(rowOf(alter), live('after')), 'applied');
   assert.equal(outcome(rowOf(alter), live('before')), 'not-applied');
 });
 
-test('a schema that is neither stops with what each object was to be and is', () => {
+test("a schema that matches neither stops the run, with each object's expected and actual state", () => {
   const changes = [{ object: 'table t', expected: 'a\nnew', found: 'a' }];
   const neither = live('other', { changes, objects: new Map([['table t', 'a\nodd']]) });
   assert.match(
@@ -66,7 +66,7 @@ test('a schema that is neither stops with what each object was to be and is', ()
   );
 });
 
-test('what leaves no trace, and what does several things, is never judged by the schema', () => {
+test('a statement that leaves no trace or does several things is never judged by the schema', () => {
   fc.assert(
     fc.property(
       fc.constantFrom('before', 'after', 'other'),
@@ -86,7 +86,7 @@ test('what leaves no trace, and what does several things, is never judged by the
   );
 });
 
-test('without a shadow a single change is judged by its words, anything else not at all', () => {
+test('without a shadow a single change is judged by its keywords, and anything else not at all', () => {
   const { fingerprintAfter: _, ...row } = rowOf(alter);
   assert.equal(outcome(row, live('other')), 'applied');
   assert.equal(outcome(row, live('before')), 'not-applied');
@@ -95,40 +95,40 @@ test('without a shadow a single change is judged by its words, anything else not
   assert.match(outcome(called, live('other'), call), /perhaps in several steps, and the schema has changed/);
 });
 
-test('a statement that was never committed is run again, unless a table keeps what is rolled back', () => {
+test('a statement that never committed runs again, unless a table is non-transactional', () => {
   const row = rowOf(alter, { began: false });
   assert.equal(outcome(row, live('other')), 'not-applied');
   const kept = live('before', { notTransactional: ['log'] });
   assert.match(outcome(row, kept), /may have changed non-transactional tables \(log\)/);
 });
 
-test('a repeatable statement is run again whatever the schema is, unless it was another one', () => {
+test('a repeatable statement runs again whatever the schema is, unless it was edited', () => {
   const file = fileOf('-- holdfast: repeatable\nTRUNCATE TABLE t;');
   assert.equal(outcome(rowOf(file), live('other', { notTransactional: ['log'] }), file), 'not-applied');
   assert.match(outcome(rowOf(file, { hash: 'other' }), live('after'), file), /it has been edited since/);
 });
 
-test('a statement of an older release is left to a human, with the way to say what is the case', () => {
+test('a statement of an older release is left to the operator, with the repair command', () => {
   const reason = outcome(rowOf(alter, { epoch: 0 }), live('after'));
   assert.match(reason, /^V1__x\.sql:1: statement 1 .* an older release of Holdfast began it/);
   assert.match(reason, /migrate repair --applied V1:1 [^]*migrate repair --not-applied V1:1/);
 });
 
-test('another statement may stand in the place of a schema change of which nothing is there', () => {
+test('an edited statement may replace a schema change that had no effect', () => {
   const edited = rowOf(alter, { hash: 'other' });
   assert.equal(outcome(edited, live('before')), 'not-applied');
   assert.match(outcome(edited, live('after')), /it has been edited since/);
   assert.match(outcome({ ...edited, isSingle: false }, live('before')), /it has been edited since/);
 });
 
-test('a DROP TABLE that leaves the schema as it is took away a temporary table at most: it is run again', () => {
+test('a DROP TABLE that leaves the schema unchanged dropped at most a temporary table, so it runs again', () => {
   const drop = fileOf('DROP TABLE t;');
   const row = rowOf(drop, { fingerprintAfter: 'before' });
   assert.equal(outcome(row, live('before'), drop), 'not-applied');
   assert.match(outcome(row, live('other'), drop), /leaves no trace/);
 });
 
-test('what was made, altered or dropped in another database is never judged by this one', () => {
+test("DDL in another database is never judged by this database's schema", () => {
   const { fingerprintAfter: _, ...row } = rowOf(alter);
   assert.match(outcome(row, live('before', { elsewhere: 'log.t' })), /shows no trace of log\.t/);
   assert.match(outcome(rowOf(alter), live('after', { elsewhere: 'log.t' })), /shows no trace of log\.t/);

@@ -36,17 +36,17 @@ test('a repeatable file is applied although it comes last', () => {
   assert.deepEqual(divided(contract, view), { now: [view], later: [contract] });
 });
 
-test('a file behind a contract is told with both names: it can come neither before it nor after it', () => {
+test('a file after a contract migration is reported with both names, since it can run neither before nor after it', () => {
   const { problem = '' } = divided(file('1'), file('2', 'contract'), file('3'));
   assert.match(problem, /^V3 comes after the contract V2, .*Release the files up to V2 first/);
 });
 
-test('whoever applies a contract by hand is told what it means', () => {
+test('applying a contract migration by hand gives a warning', () => {
   assert.match(contractWarning([file('1'), file('2', 'contract')]) ?? '', /^V2: .*cannot roll back/);
   assert.equal(contractWarning([file('1'), file('2', 'backfill')]), undefined);
 });
 
-test('of applied contracts the last one decides which versions can come back', () => {
+test('the last applied contract migration decides which versions can be rolled back to', () => {
   const [expand, first, last] = [file('1'), file('2', 'contract'), file('10', 'contract')];
   assert.deepEqual(appliedContract([expand, first, last]), { state: 'applied', files: ['V10'] });
   assert.deepEqual(appliedContract([expand]), { state: 'none', files: [] });

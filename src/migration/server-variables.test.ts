@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matters } from './server-variables.ts';
 
-test('what may change a definition or a result matters, what is about the machine does not', () => {
+test('variables that affect a definition or a result matter, and those about the machine do not', () => {
   for (const name of [
     'old_mode',
     'div_precision_increment',

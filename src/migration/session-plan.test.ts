@@ -10,13 +10,13 @@ function fileOf(sql: string): MigrationFile {
   return file;
 }
 
-/** What is run before the file goes on at statement `from`, or why it does not. */
+/** Returns the statements that run before the file resumes at `from`, or the reason why it cannot. */
 function before(from: number, sql: string): readonly string[] | string {
   const plan = sessionBefore(fileOf(sql), from);
   return plan.kind === 'lost' ? plan.reason : plan.statements.map(({ sql }) => sql);
 }
 
-test('settings are repeated on a new connection, and a computed value that is needed is missed', () => {
+test('settings are repeated on a new connection, and a needed computed value counts as lost', () => {
   const sql = "SET NAMES utf8mb4; SET @n = 1; SET @now = NOW(); SELECT 1; SELECT @now; SELECT 'x';";
   assert.deepEqual(before(6, sql), ['SET NAMES utf8mb4', 'SET @n = 1']);
   assert.match(String(before(5, sql)), /^V1__x\.sql:1: statement 5 uses a session value that was lost/);
@@ -24,7 +24,7 @@ test('settings are repeated on a new connection, and a computed value that is ne
   assert.deepEqual(before(1, 'SELECT LAST_INSERT_ID();'), []);
 });
 
-test('a setting that was put together from others is repeated, also a role', () => {
+test('a setting built from other settings is repeated, and so is a role', () => {
   const sql =
     "SET ROLE admin; SET @old = @@sql_mode, sql_mode = CONCAT(@@sql_mode, ',ANSI'); SELECT 1; SET sql_mode = @old;";
   assert.deepEqual(before(4, sql), [
@@ -33,7 +33,7 @@ test('a setting that was put together from others is repeated, also a role', () 
   ]);
 });
 
-test('a computed value is not missed where it is computed anew, or may be', () => {
+test('a computed value is not lost if it is computed again, or may be', () => {
   const again = 'SET @n = (SELECT 1 FROM t); SELECT @n; SET @n = (SELECT 2 FROM t); SELECT @n;';
   assert.deepEqual(before(3, again), []);
   assert.match(String(before(2, again)), /statement 2 uses a session value/);
@@ -46,7 +46,7 @@ test('a computed value is not missed where it is computed anew, or may be', () =
   assert.match(String(before(2, 'SET sql_mode = (SELECT mode FROM t); SELECT 1;')), /statement 2 uses/);
 });
 
-test('a temporary table is not missed in silence by statements that would take another table for it', () => {
+test('a lost temporary table is reported if statements would use another table in its place', () => {
   const sql =
     'CREATE TEMPORARY TABLE log AS SELECT id FROM log; DO SLEEP(3); DELETE FROM log WHERE id < 3; INSERT INTO a SELECT id FROM log;';
   const reason =
@@ -58,7 +58,7 @@ test('a temporary table is not missed in silence by statements that would take a
   assert.match(String(before(3, renamed)), /statement 3 may need/);
 });
 
-test('a temporary table with nothing but rows that are written out is made again', () => {
+test('a temporary table with only literal rows is recreated', () => {
   const create = "CREATE TEMPORARY TABLE app.`map` (old INT PRIMARY KEY, new VARCHAR(9) DEFAULT 'x')";
   const insert = "INSERT INTO map (old, new) VALUES (1, 'a'), (-2, NULL)";
   const read = 'INSERT INTO t SELECT new FROM map';
@@ -73,7 +73,7 @@ test('a temporary table with nothing but rows that are written out is made again
   assert.deepEqual(before(3, `${create}; ${insert}; SELECT 1;`), []);
 });
 
-test('a temporary table is made again from others when its author says so', () => {
+test('a temporary table is recreated from other tables if it is declared repeatable', () => {
   const create = 'CREATE TEMPORARY TABLE n AS SELECT id FROM t';
   assert.deepEqual(before(2, `-- holdfast: repeatable\n${create};\nINSERT INTO u SELECT * FROM n;`), [
     create,
@@ -82,7 +82,7 @@ test('a temporary table is made again from others when its author says so', () =
   assert.match(String(before(3, computed)), /may need/);
 });
 
-test('what is only taken away is stood in for, so that nothing else of its name is', () => {
+test('something that is only dropped gets a stand-in, so that nothing else of its name is dropped', () => {
   const create = 'CREATE TEMPORARY TABLE log AS SELECT id FROM log';
   assert.deepEqual(before(2, `${create}; DROP TABLE log;`), ['CREATE TEMPORARY TABLE log (gone INT)']);
   assert.deepEqual(before(3, `${create}; DROP TABLE log; DELETE FROM log;`), []);
@@ -103,12 +103,15 @@ test('a prepared statement is prepared again when its text is the same', () => {
   ]);
 });
 
-/** Indexes of the statements behind which a file would not go on, each with that of the first one that needs something. */
+/**
+ * Returns the index of each statement after which the file could not resume, with the index of the first statement that
+ * needs its state.
+ */
 function lostBehind(sql: string): (readonly [number, number])[] {
   return [...unrepeatable(fileOf(sql))].map(([statement, needing]) => [statement.index, needing.index]);
 }
 
-test('it is known beforehand behind which statement a file would not go on', () => {
+test('the statements after which a file could not resume are known in advance', () => {
   const table =
     'CREATE TEMPORARY TABLE n AS SELECT id FROM t; SELECT 2; INSERT INTO u SELECT * FROM n; DELETE FROM n; DROP TABLE n;';
   assert.deepEqual(lostBehind(`SELECT 1; ${table}`), [[2, 4]]);
@@ -117,11 +120,11 @@ test('it is known beforehand behind which statement a file would not go on', () 
     [1, 2],
     [5, 6],
   ]);
-  // Behind the second one neither; it is told once, from the first one on.
+  // It could not resume after the second either, but that is reported only once, for the first.
   assert.deepEqual(lostBehind('SET @a = NOW(); SET @b = NOW(); SELECT @b; SELECT @a; SELECT 1;'), [[1, 4]]);
 });
 
-test('that is known of a file with very many statements, too', () => {
+test('that also works for a file with very many statements', () => {
   const rows = 'INSERT INTO n VALUES (1);'.repeat(5_000);
   const sql = `CREATE TEMPORARY TABLE n (id INT); ${rows} SET @now = NOW(); ${rows} INSERT INTO t SELECT id, @now FROM n;`;
   assert.deepEqual(lostBehind(sql), [[5_002, 10_003]]);

@@ -4,7 +4,7 @@ import { mayLeaveTraces } from './session-traces.ts';
 
 const change = { before: 'a', after: 'b', isSingle: true };
 
-test('only a single change that the schema shows, and that selects nothing, leaves the session as it was', () => {
+test('only a single visible schema change without a SELECT leaves the session unchanged', () => {
   assert.ok(!mayLeaveTraces('ALTER TABLE t ADD a INT', change));
   assert.ok(mayLeaveTraces('ALTER TABLE t ADD a INT', undefined));
   assert.ok(mayLeaveTraces('INSERT INTO t VALUES (1)', { ...change, isSingle: false }));

@@ -17,7 +17,7 @@ function source(
 const notUtf8 =
   'is not UTF-8: save it as UTF-8, and write binary data in hexadecimal (mariadb-dump does so with --hex-blob)';
 
-/** What is told when none of the files is applied yet. */
+/** Returns the problems that are reported when none of the files is applied yet. */
 function problems(...sources: { file: string; content: Uint8Array }[]): string[] {
   try {
     const set = parseMigrations('migrations', sources);
@@ -68,7 +68,7 @@ test('byte order mark and line ends change neither checksum nor statements', () 
   assert.notEqual(parseMigrations('m', [source('V1__x.sql', "SELECT 'a'\n;\n")]).id, plain.id);
 });
 
-test('all problems are told at once, each with its file', () => {
+test('all problems are reported at once, each with its file', () => {
   const latin1 = Buffer.from("SELECT 1;\nSELECT 'caf\u00e9';", 'latin1');
   assert.deepEqual(
     problems(
@@ -116,7 +116,7 @@ test('repeatable files come last, in the order of their names, and each of their
   );
 });
 
-test("golang-migrate's files are read as they are, and what undoes them is left alone", () => {
+test("golang-migrate's files are read as they are, and their down migrations are ignored", () => {
   const set = parseMigrations('m', [
     source('000010_b.up.sql'),
     source('000010_b.down.sql', 'not SQL; COMMIT'),
@@ -150,7 +150,7 @@ test("of dbmate's files only the up block is applied, with the lines of the file
   assert.equal(other.id, set.id);
 });
 
-test("every section of a dbmate file is applied, and where dbmate's order is another one, that is told", () => {
+test('every up section of a dbmate file is applied, and a different dbmate order is reported', () => {
   const up = (sql: string): string => `-- migrate:up\n${sql};\n-- migrate:down\nDROP TABLE a;\n`;
   const [file] = parseMigrations('m', [source('1_a.sql', up('SELECT 1') + up('SELECT 2'))]).files;
   assert.deepEqual(
@@ -165,7 +165,7 @@ test("every section of a dbmate file is applied, and where dbmate's order is ano
   assert.deepEqual(problems(source('09_a.sql', up('SELECT 1')), source('10.sql', up('SELECT 1'))), []);
 });
 
-test('what another tool has run is no error, but is told when it is to be run here', () => {
+test('what another tool has run is not an error, but is reported if Holdfast would have to run it', () => {
   const set = parseMigrations('m', [
     source('V1__dump.sql', 'CREATE TABLE t (id INT);\nLOCK TABLES t WRITE;'),
     source('V2__nothing.sql', '-- done by hand'),
@@ -210,7 +210,7 @@ test('without a flyway.conf ${name} in quotes and comments is text, with the has
   }
 });
 
-test('${name} is a placeholder without a flyway.conf where it is no SQL, or Flyway has migrated the database', () => {
+test('${name} is a placeholder without a flyway.conf if it is not valid SQL, or Flyway has migrated the database', () => {
   const bare = parseMigrations('m', [source('V1__a.sql', 'CREATE TABLE app_${prefix} (id INT)')]);
   assert.match(obstaclesOf(bare, bare.files).join(), /^V1__a\.sql:1: \$\{prefix\} is a Flyway placeholder/);
   const quoted = parseMigrations('m', [
@@ -221,7 +221,7 @@ test('${name} is a placeholder without a flyway.conf where it is no SQL, or Flyw
   assert.match(obstaclesOf(set, set.files).join(), /^V2__b\.sql:1: \$\{b\} is a Flyway placeholder/);
 });
 
-test('a placeholder gets its value, with which only a repeatable file becomes another one', () => {
+test("a placeholder gets its value, which changes only a repeatable file's identity", () => {
   const sql = "SELECT '${site}';";
   const read = (value: string) =>
     parseMigrations('m', [
@@ -254,7 +254,7 @@ test('repeatable files come in the order of their descriptions, as for Flyway', 
   );
 });
 
-test('a file that Flyway runs by a condition is told, other settings of one file change nothing', () => {
+test('a file that Flyway runs conditionally is reported, and other per-file settings are ignored', () => {
   const conditions = source('V1__a.sql.conf', 'executeInTransaction=false\nshouldExecute=${env}==test');
   assert.match(
     problems(source('V1__a.sql'), conditions).join(),
@@ -263,7 +263,7 @@ test('a file that Flyway runs by a condition is told, other settings of one file
   assert.deepEqual(problems(source('V1__a.sql'), source('V1__a.sql.conf', 'encoding=UTF-8')), []);
 });
 
-test('a folder keeps to one manner of names', () => {
+test('a folder uses only one naming convention', () => {
   assert.deepEqual(
     problems(
       source('V1__a.sql'),
@@ -283,7 +283,7 @@ test('a folder keeps to one manner of names', () => {
   );
 });
 
-test('two branches with the same number are told, whatever the manner of names', () => {
+test('two files with the same version are reported, whatever the naming convention', () => {
   const same = /has version 7, as .* has: give it one of its own/;
   const up = '-- migrate:up\nSELECT 1;\n-- migrate:down\n';
   assert.match(problems(source('V7__ours.sql'), source('V7__theirs.sql')).join(), same);
@@ -292,7 +292,7 @@ test('two branches with the same number are told, whatever the manner of names',
   assert.match(problems(source('7_ours.sql', up), source('7_theirs.sql', up)).join(), same);
 });
 
-test('files of Flyway that are no migrations are told with what to do', () => {
+test('Flyway files that are not migrations are reported with advice', () => {
   assert.deepEqual(
     problems(source('B5__base.sql'), source('afterMigrate.sql'), source(`R__${'é'.repeat(201)}.sql`)),
     [
@@ -303,7 +303,7 @@ test('files of Flyway that are no migrations are told with what to do', () => {
   );
 });
 
-test('UTF-16 is told, with and without a byte order mark', () => {
+test('UTF-16 is reported, with and without a byte order mark', () => {
   const text = 'SELECT 1;';
   const withMark = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from(text, 'utf16le')]);
   for (const content of [withMark, Buffer.from(text, 'utf16le')]) {
@@ -311,7 +311,7 @@ test('UTF-16 is told, with and without a byte order mark', () => {
   }
 });
 
-test('the marks of a file say its phase, and those of a statement what is allowed', () => {
+test("a file's directives set its phase, and a statement's directives what is allowed", () => {
   const { files } = parseMigrations('m', [
     source('V1__a.sql'),
     source(
@@ -340,7 +340,7 @@ test('the marks of a file say its phase, and those of a statement what is allowe
   );
 });
 
-test('a mark that is not understood, or stands where it means nothing, is an error with its line', () => {
+test('an unknown or misplaced directive is an error with its line', () => {
   assert.deepEqual(
     problems(
       source('V1__a.sql', '-- holdfast: contrct\nSELECT 1;'),
@@ -371,12 +371,12 @@ test('a mark that is not understood, or stands where it means nothing, is an err
   );
 });
 
-test('what looks like a mark inside a string is none', () => {
+test('what looks like a directive inside a string is not one', () => {
   const [file] = parseMigrations('m', [source('V1__a.sql', "SELECT '\n-- holdfast: nothing\n';")]).files;
   assert.equal(file?.phase, 'expand');
 });
 
-test("marks may stand in a dbmate file's up block", () => {
+test("directives may be in a dbmate file's up section", () => {
   const text = '-- migrate:up\n-- holdfast: contract\nDROP TABLE a;\n-- migrate:down\n-- holdfast: x\n';
   assert.equal(parseMigrations('m', [source('1_a.sql', text)]).files[0]?.phase, 'contract');
 });

@@ -19,7 +19,7 @@ test('a mode that an expression takes out or adds is read as the server reads it
     assert.deepEqual(escapesAfter(`SET sql_mode = ${mode}`, before), after, mode);
 });
 
-test('who only adds to the mode of the server does not say what a backslash is', () => {
+test("only adding to the server's mode does not define the meaning of a backslash", () => {
   const mode = 'NO_BACKSLASH_ESCAPES';
   assert.ok(!choosesEscapes("SET sql_mode = CONCAT(@@sql_mode, ',STRICT_ALL_TABLES')", mode));
   assert.ok(choosesEscapes("SET sql_mode = REPLACE(@@sql_mode, 'NO_BACKSLASH_ESCAPES', '')", mode));

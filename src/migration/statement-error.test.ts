@@ -6,7 +6,7 @@ function serverError(errno: number, message: string): Error {
   return Object.assign(new Error(message), { errno });
 }
 
-test('a server without room to write is recognised in every way in which it says so', () => {
+test('a full disk is recognized in every form in which the server reports it', () => {
   for (const [errno, message] of [
     [1114, "The table 'm' is full"],
     [1878, 'Temporary file write failure'],
@@ -20,7 +20,7 @@ test('a server without room to write is recognised in every way in which it says
     );
 });
 
-test('whatever else a server says stays as it is', () => {
+test('any other server message is unchanged', () => {
   for (const [errno, message] of [
     [1146, "Table 'app.m' doesn't exist"],
     [1030, 'Got error 168 "Unknown (generic) error from engine" from storage engine InnoDB'],
@@ -29,7 +29,7 @@ test('whatever else a server says stays as it is', () => {
   assert.equal(explained(new Error('read ECONNRESET')), 'read ECONNRESET');
 });
 
-test('of a try that was blocked after hours of work, only the wait for its lock counts', () => {
+test('of an attempt that was blocked after hours of work, only the lock wait counts', () => {
   const hours = 3 * 3_600_000;
   assert.equal(blockedTime('ALTER TABLE t ADD INDEX (n)', hours), 1_000);
   assert.equal(blockedTime('UPDATE t SET n = 1', hours), 50_000);

@@ -29,17 +29,17 @@ test('a delimiter counts only outside strings, names and comments', () => {
   }
 });
 
-test('what only looks like a comment is none', () => {
+test('what only looks like a comment is not one', () => {
   assert.deepEqual(split('SELECT 5--1; SELECT 2'), ['SELECT 5--1', 'SELECT 2']);
   assert.deepEqual(split("SELECT 4*/* ' */2; SELECT 6/2"), ["SELECT 4*/* ' */2", 'SELECT 6/2']);
   assert.deepEqual(split('SELECT 1 --\n; SELECT 2'), ['SELECT 1 --', 'SELECT 2']);
 });
 
-test('comments and delimiters alone are no statement', () => {
+test('comments and delimiters alone are not a statement', () => {
   assert.deepEqual(split('-- nothing\n;; # here\n/* at ; all */ ;\n'), []);
 });
 
-test('a statement begins at its first word, and its line is told', () => {
+test('a statement starts at its first word, and has that line number', () => {
   const { statements } = splitStatements('-- one\n\nSELECT 1;\n/* two\n */ SELECT\n 2;\nSELECT 3');
   assert.deepEqual(statements, [
     { sql: 'SELECT 1', line: 3 },
@@ -63,7 +63,7 @@ test('DELIMITER changes the delimiter until the next one', () => {
   assert.deepEqual(split('DELIMITER ;;\nSELECT 1; SELECT 2;;'), ['SELECT 1; SELECT 2']);
 });
 
-test('a delimiter may stand in quotes, and words of the client are told', () => {
+test('a delimiter may be quoted, and client commands are reported', () => {
   assert.deepEqual(split("DELIMITER '//'\nSELECT 1; SELECT 2//"), ['SELECT 1; SELECT 2']);
   assert.deepEqual(split('DELIMITER "$$" and more\nSELECT 1$$'), ['SELECT 1']);
   for (const text of ['SELECT 1\\G', 'SELECT 1 \\g\nSELECT 2', 'SELECT 1; DELIMITER //']) {
@@ -101,7 +101,7 @@ test('sql_mode says what a backslash means in the statements after it', () => {
   for (const sql of unchanged) assert.equal(split(`${sql}; SELECT 'a\\';b';`).at(-1), "SELECT 'a\\';b'", sql);
 });
 
-test('a no-break space is no space', () => {
+test('a no-break space is not white space', () => {
   assert.deepEqual(split('\u00A0SELECT 1\u00A0;'), ['\u00A0SELECT 1\u00A0']);
 });
 
@@ -148,7 +148,7 @@ test('a body that was cut, or has no end, asks for DELIMITER at its line', () =>
   assert.match(problem.message, /DELIMITER/);
 });
 
-test('text that is not closed is told with the line where it begins', () => {
+test('unclosed text is reported with the line where it starts', () => {
   for (const text of [
     "SELECT\n 'a;",
     'SELECT\n `a;',
@@ -228,7 +228,7 @@ test('a body of any depth stays whole, with DELIMITER and without', () => {
   );
 });
 
-test('no text makes it fail, and nothing of a statement is lost or made up', () => {
+test('no text makes the splitter throw, and nothing of a statement is lost or invented', () => {
   const anything = fc.string({
     unit: fc.constantFrom("'", '"', '`', ';', '/', '*', '!', '-', '#', '\n', ' ', '\\', 'a'),
   });

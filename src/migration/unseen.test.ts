@@ -11,7 +11,7 @@ function unseen(...grants: string[]): unknown {
   return divideUnseen(all, 'my_app', grants).unseen.map((text) => text.replace(/:.* needs/, ' needs'));
 }
 
-test('what an account may not see is no difference, and the right that is missing is named', () => {
+test('what an account may not see is not drift, and the missing privilege is named', () => {
   assert.deepEqual(divideUnseen(all, 'my_app', []).drift, [table]);
   assert.deepEqual(unseen('GRANT SELECT ON `my\\_app`.* TO `ci`@`%`'), [
     'function f needs SELECT ON mysql.proc',
@@ -19,7 +19,7 @@ test('what an account may not see is no difference, and the right that is missin
   ]);
 });
 
-test('what is not there though the account could see it is missing', () => {
+test('an object that the account could see but does not is missing', () => {
   for (const grant of [
     'GRANT SELECT, TRIGGER ON `my\\_app`.* TO `ci`@`%`',
     'GRANT ALL PRIVILEGES ON `my%`.* TO `ci`@`%`',

@@ -1,4 +1,4 @@
-/** The agent as a process with a real MariaDB: accounts, crashes of either, and its end. */
+/** Runs the agent as a process with a real MariaDB, and tests accounts, crashes of either process, and shutdown. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
@@ -69,7 +69,7 @@ class Pod {
     return this.agent;
   }
 
-  /** Ends the agent in an orderly way. */
+  /** Stops the agent gracefully. */
   async stop(): Promise<void> {
     this.agent?.kill('SIGTERM');
     const result = await this.agent?.ended;
@@ -138,12 +138,12 @@ class Pod {
   }
 }
 
-/** Empty for one that has ended. */
+/** Returns an empty string for a process that has exited. */
 function commandOf(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8');
   } catch {
-    // It has ended meanwhile.
+    // The process has exited in the meantime.
     return '';
   }
 }
@@ -156,7 +156,7 @@ before(async () => {
 });
 after(() => pod.close());
 
-test('it makes the data, lets the accounts in, and tells which are in force', async () => {
+test('the agent initializes the data, creates the accounts, and reports which are active', async () => {
   const state = await pod.state();
   assert.deepEqual(state.accounts, { names: Object.keys(accounts).sort(), digest: accountsDigest(accounts) });
   for (const [user, password] of Object.entries(accounts)) assert.ok(await pod.admits(user, password), user);
@@ -171,7 +171,7 @@ test('it makes the data, lets the accounts in, and tells which are in force', as
   assert.deepEqual(await pod.query(hosts("= 'holdfast'")), [['127.0.0.1'], ['localhost']]);
 });
 
-test('an account is added, changed and removed while the server runs, and connections go on', async () => {
+test('an account is added, changed and removed while the server runs, and connections stay open', async () => {
   await pod.query('CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY)');
   const login = 'holdfast-service-login';
   const connection = await createConnection(connectionOptions(pod.url(login, accounts[login])));
@@ -193,7 +193,7 @@ test('an account is added, changed and removed while the server runs, and connec
   await connection.end();
 });
 
-test('a service may make sure that its tables are there, and can make, change or replace none', async () => {
+test('a service may run CREATE TABLE IF NOT EXISTS, but cannot create, change or replace a table', async () => {
   const login = 'holdfast-service-login';
   const connection = await createConnection(connectionOptions(pod.url(login, accounts[login])));
   await pod.query('CREATE OR REPLACE TABLE `Mine``s` (id INT)');
@@ -235,7 +235,7 @@ test('the password of the administrator changes too', async () => {
   await pod.ready();
 });
 
-test('accounts that can not be used leave those in force, and it says so', async () => {
+test('invalid accounts leave the active ones in place, and that is reported', async () => {
   const { holdfast: _, ...rest } = accounts;
   await pod.mount(rest);
   await pod.becomes(
@@ -260,7 +260,7 @@ test('a server that is killed is started again and has every committed row', asy
   assert.deepEqual(await pod.query('SELECT COUNT(*) FROM kept'), [[2]]);
 });
 
-test('the server dies with a killed agent, and the next agent goes on with the data', async () => {
+test('the server dies with a killed agent, and the next agent continues with the data', async () => {
   await pod.query('CREATE OR REPLACE TABLE kept (id INT PRIMARY KEY)');
   await pod.query('INSERT INTO kept VALUES (1), (2), (3)');
   const [server] = pod.servers();
@@ -274,7 +274,7 @@ test('the server dies with a killed agent, and the next agent goes on with the d
   assert.deepEqual(await pod.query('SELECT COUNT(*) FROM kept'), [[3]]);
 });
 
-test('a second agent waits for the data and takes over when the first has ended', async () => {
+test('a second agent waits for the data lock and takes over when the first has stopped', async () => {
   const [server] = pod.servers();
   const first = pod.agent;
   const secondProbe = await freePort();
@@ -332,7 +332,7 @@ test('data of a newer MariaDB is left alone, and it says what to do', async () =
   await pod.ready();
 });
 
-test('damaged data is told in the state, and the agent stays for whoever mends it', async () => {
+test('damaged data is reported in the state, and the agent keeps running so that it can be repaired', async () => {
   await pod.stop();
   const log = join(pod.folder, 'volume', 'data', 'ib_logfile0');
   await rename(log, `${log}.away`);
@@ -342,7 +342,7 @@ test('damaged data is told in the state, and the agent stays for whoever mends i
   await pod.ready();
 });
 
-test('an agent that is told too little says what is missing', async () => {
+test('an agent with incomplete settings says what is missing', async () => {
   await pod.stop();
   const { code, stderr } = await pod.start({ HOLDFAST_DATABASE_NAME: '' }).ended;
   assert.equal(code, 2);

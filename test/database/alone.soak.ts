@@ -1,4 +1,6 @@
-/** Writes while no replica can acknowledge them: they wait, or are made at the primary alone, as the file says. */
+/**
+ * Tests writes while no replica can acknowledge them. They wait, or go to the primary alone if the settings allow it.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection, type Connection } from 'mysql2/promise';
@@ -9,10 +11,10 @@ import type { Differences } from './placed.ts';
 import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 
-/** Much longer than a write waits where it may be made alone; s. */
+/** Much longer than a write waits before the primary continues alone, in seconds. */
 const WAITS = 8;
 
-/** A primary whose two replicas have gone, with one write in it, and a connection to it. */
+/** Returns a primary with one write and no replicas left, and a connection to it. */
 async function withoutReplicas(
   differences: Differences,
   work: (database: ReplicatedDatabase, connection: Connection) => Promise<void>,
@@ -56,12 +58,12 @@ test('writes wait for a replica', async () => {
   });
 });
 
-test('writes go on alone where the file wants it, which is told, and are copied later', async () => {
+test('writes continue on the primary alone if the settings allow it, which is reported, and are replicated later', async () => {
   await withoutReplicas({ env: { HOLDFAST_WITHOUT_REPLICAS: 'write' } }, async (database, connection) => {
     await connection.query('INSERT INTO written VALUES (1)');
     const lease = await database.lease();
     assert.ok(lease.alone);
-    assert.match(outlook('replication', lease).sentence, /alone/);
+    assert.match(outlook('replication', lease).sentence, /stored only on/);
     for (const { id } of database.members) if (id !== lease.primary) database.start(id);
     const { standby, alone } = await database.healthy();
     assert.ok(!alone);

@@ -1,4 +1,4 @@
-/** A database whose servers change how they copy each other. */
+/** Helpers for tests that change a database's topology. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import type { SeveralServers } from '../../src/app/several-servers.ts';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -16,8 +16,8 @@ export async function begin(database: ReplicatedDatabase): Promise<void> {
 }
 
 /**
- * Repeats the work, as an application has to: a Galera cluster refuses it at the end of a copy, and when a busy machine has kept
- * its servers from answering each other for a second.
+ * Retries the work, as an application must. Galera rejects it at the end of a clone, and when a busy machine has kept
+ * the servers from responding to each other for a second.
  */
 export async function asMigrator(
   database: ReplicatedDatabase,
@@ -63,7 +63,7 @@ export async function endAgent(
   await agent?.ended;
 }
 
-/** Resolves when all servers copy each other so, and one of them may follow the one that takes writes. */
+/** Resolves when all servers run this topology and the primary has a standby. */
 export async function changed(database: ReplicatedDatabase, topology: SeveralServers): Promise<void> {
   await until(
     () => `the servers copy each other by ${topology}: ${database.told()}`,
@@ -79,8 +79,8 @@ export async function changed(database: ReplicatedDatabase, topology: SeveralSer
 }
 
 /**
- * Nobody acknowledges the primary's writes, and the standby's server keeps running, so that it can take over later.
- * @returns what brings the replicas back
+ * Stops all acknowledgements but keeps the standby's server running, so that it can take over later.
+ * @returns a function that brings the replicas back
  */
 export async function deafenReplicas(database: ReplicatedDatabase): Promise<() => void> {
   const { primary, standby } = await database.healthy();

@@ -1,4 +1,6 @@
-/** The time of day jumps at some members, for agent and server alike, as when somebody sets a machine's clock. libfaketime does that. */
+/**
+ * Uses libfaketime to make the wall clock jump for some members' agents and servers, as when a machine's clock is set.
+ */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,10 +14,10 @@ import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 
-/** In s; the month is longer than servers keep their logs of writes. */
+/** These are in seconds. A month is longer than servers keep their binary logs. */
 const HOUR = 3_600;
 const MONTH = 30 * 24 * HOUR;
-/** Longer than the right to take writes holds without a renewal; ms. */
+/** Longer than the lease lasts without a renewal, in ms. */
 const LONG = 4_000;
 
 class Clocks implements Disposable {
@@ -24,7 +26,10 @@ class Clocks implements Disposable {
     encoding: 'utf8',
   }).trim();
 
-  /** Of a member's agent. That gives its server nothing but PATH, so a script there stands for the server. */
+  /**
+   * Returns the environment of a member's agent. The agent passes only PATH to its server, so a wrapper script on PATH
+   * sets it there.
+   */
   envOf(id: string): Record<string, string> {
     const { PATH = '' } = process.env;
     const own = join(this.#folder, id);
@@ -43,7 +48,7 @@ class Clocks implements Disposable {
     return { ...faked, PATH: `${own}:${PATH}` };
   }
 
-  /** Resolves when the member's server shows a time that is so many seconds ahead. */
+  /** Resolves when the member's server shows a time that is `offset` seconds ahead. */
   async set(database: ReplicatedDatabase, id: string, offset: number): Promise<void> {
     this.#write(id, offset);
     await using server = await createConnection(connectionOptions(database.url(id)));
@@ -91,7 +96,7 @@ for (const [topology, differences] of [
           await writers.goOn();
         }
         assert.equal((await database.healthy()).epoch, epoch, database.told());
-        // Only time tells that a member has stopped.
+        // A frozen member can be detected only by a timeout.
         const frozen = [database.serverOf(first), database.agents.get(first)?.pid ?? assert.fail()];
         for (const pid of frozen) process.kill(pid, 'SIGSTOP');
         await database.changed(epoch);

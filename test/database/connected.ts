@@ -1,4 +1,4 @@
-/** A connection to one member's server, which may end at any moment. */
+/** Opens a connection to one member's server, which may exit at any moment. */
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
@@ -13,7 +13,7 @@ export async function connected(
   return connection;
 }
 
-/** Whether a client or a thread of the server is in this state, as its process list says it. */
+/** Returns whether the process list shows a client or a server thread in this state. */
 export async function isAnybody(admin: Connection, state: string): Promise<boolean> {
   return JSON.stringify((await admin.query('SHOW PROCESSLIST'))[0]).includes(state);
 }

@@ -1,6 +1,6 @@
 /**
- * What finds lost writes has to find them: agents that are broken in one way each lose some, and the real ones lose none by the
- * same faults.
+ * Controls for the lost-write check: each deliberately broken agent must lose writes, and the real one must lose none
+ * under the same faults.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -18,11 +18,11 @@ import { Writers } from './writers.ts';
 
 type Fault = (database: ReplicatedDatabase, lease: Lease) => Promise<void>;
 
-/** Faults in a row, of which one has to lose something. */
+/** The number of consecutive faults, of which one must lose a write. */
 const TIMES = 4;
-/** Writes that a standby has acknowledged and not applied. */
+/** The number of writes that the standby has acknowledged but not applied. */
 const BEHIND = 20;
-/** How long an agent stands still: longer than a lease holds; ms. */
+/** How long an agent is frozen, in ms. It is longer than the lease lasts. */
 const FROZEN = 3_500;
 
 const killServer: Fault = async (database, { primary }) =>
@@ -51,7 +51,7 @@ const killWhileBehind: Fault = async (database, lease) => {
   standby.destroy();
 };
 
-/** The server goes on meanwhile. */
+/** The server keeps running meanwhile. */
 const freezeAgent: Fault = async (database, { primary }) => {
   const agent = database.agents.get(primary ?? '');
   agent?.kill('SIGSTOP');
@@ -59,7 +59,7 @@ const freezeAgent: Fault = async (database, { primary }) => {
   agent?.kill('SIGCONT');
 };
 
-/** What is wrong with the history of writes after a few faults; broken off at the first finding. */
+/** Injects a few faults and returns what is wrong with the write history. It stops at the first finding. */
 async function findings(network: SlowNetwork, fault: Fault, variant?: string): Promise<readonly string[]> {
   await using database = await ReplicatedDatabase.create(3, {
     reachedAt: (port) => network.reach(port),
@@ -86,7 +86,7 @@ async function findings(network: SlowNetwork, fault: Fault, variant?: string): P
   return [];
 }
 
-describe('what finds lost writes', () => {
+describe('the lost-write check', () => {
   let network: SlowNetwork;
   before(() => (network = new SlowNetwork()));
   after(() => network[Symbol.dispose]());

@@ -1,4 +1,4 @@
-/** Servers of one database speak with each other encrypted, and only with those that have their certificate. */
+/** The servers of one database use TLS among themselves, and accept only peers that have their certificate. */
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ async function ask(database: ReplicatedDatabase, id: string, sql: string): Promi
   }
 }
 
-/** Ends an agent with its server, and starts it again. */
+/** Stops an agent and its server, and starts it again. */
 async function restart(
   database: ReplicatedDatabase,
   id: string,
@@ -66,11 +66,11 @@ async function gets(database: ReplicatedDatabase, id: string, text: string): Pro
   );
 }
 
-test('no data and no password is on the wire once all servers have the certificate, and another one gets nothing', async () => {
+test('no data or password is sent in clear once all servers have the certificate, and another certificate gets nothing', async () => {
   using network = new Wiretap();
   const reach = (port: number): Promise<number> => network.reach(port);
   await using database = await ReplicatedDatabase.create(2, { reachedAt: reach, agentReachedAt: reach });
-  // As one of an earlier version.
+  // This simulates a member of an older release.
   database.start('db-1', { accounts: await accountsWith(database, undefined) });
   // Otherwise it would wait until db-2 has confirmed that the database is new.
   await database.want('db-1');

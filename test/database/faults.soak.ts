@@ -1,6 +1,6 @@
 /**
- * A database of several servers under writes, while servers and agents are killed and frozen at random: primaries, standbys, others,
- * several at once. Every third fault strikes a volume or the lease. HOLDFAST_DATABASE_FAULTS says how many there are, HOLDFAST_SEED which.
+ * Kills and freezes random servers and agents under writes: primaries, standbys, other replicas, and several at once.
+ * Every third fault hits a volume or the lease. HOLDFAST_DATABASE_FAULTS sets their number, and HOLDFAST_SEED the seed.
  */
 import { test, type TestContext } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -97,7 +97,10 @@ async function prepareStorageFaults(database: ReplicatedDatabase): Promise<void>
   await redundant(database);
 }
 
-/** One bad volume or lease, alone or with a crash of other members. @returns what has happened */
+/**
+ * Injects one bad volume or lease, alone or with a crash of other members.
+ * @returns a description of the fault
+ */
 async function storageFault(database: ReplicatedDatabase, random: Random): Promise<string> {
   await redundant(database);
   const lease = await database.lease();
@@ -131,7 +134,7 @@ function pidsOf({ parts, who }: Fault, lease: Lease, database: ReplicatedDatabas
   );
 }
 
-/** Whoever has ended by itself is no target any more. */
+/** Ignores a process that has already exited. */
 function signal(pid: number, name: NodeJS.Signals): void {
   try {
     if (pid > 0) process.kill(pid, name);

@@ -15,7 +15,7 @@ import { until } from './verb.ts';
 
 const { PATH = '' } = process.env;
 
-/** Holds `--prepare` up for as long as a file exists, as a large database does for its size. */
+/** Delays `--prepare` for as long as a file exists, to simulate a large database. */
 const slowBackup = (marker: string): string => `#!/bin/sh
 if [ "$1" = --prepare ]; then
   touch '${marker}'
@@ -24,7 +24,7 @@ fi
 exec '${requireProgram('mariadb-backup', PATH)}' "$@"
 `;
 
-/** Writes 100 MB between the end of a member's clone and its start, and tells what the member does next. */
+/** Writes 100 MB between the end of a member's clone and its start, and returns what the member does next. */
 async function afterCloneUnderWrites(volumeSize: string): Promise<'joins' | 'clones again'> {
   await using stack = new AsyncDisposableStack();
   const programs = stack.use(await mkdtempDisposable(join(tmpdir(), 'programs-'))).path;

@@ -1,4 +1,4 @@
-/** What users notice of a Galera cluster is told for what it is, and it gets over each by itself. */
+/** Galera's user-visible problems are reported correctly, and the cluster recovers from each by itself. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorNumber } from '../../src/database/server-error.ts';
@@ -31,8 +31,8 @@ async function rolesOf(
   return [primary ?? '', standby?.id ?? '', third?.id ?? ''];
 }
 
-// So it is while a cluster is being made, on a machine that has no processor for one of them for a second.
-test('one of only two servers stands still: the other tells that it has lost the majority, and both go on together', () =>
+// This happens while a cluster forms, on a machine that starves one server of CPU for a second.
+test('one of only two servers hangs: the other reports lost quorum, and both recover together', () =>
   keepsWrites(async (database, writers) => {
     const [writer, standby, third] = await rolesOf(database);
     await endAgent(database, third, 'SIGTERM');
@@ -48,7 +48,7 @@ test('one of only two servers stands still: the other tells that it has lost the
     database.start(third);
   }, CLUSTER));
 
-test('a transaction that is undone for a write at another server is told, and so is a server that all writes wait for', () =>
+test('a transaction rolled back by a write on another server is reported, and so is flow control', () =>
   keepsWrites(async (database) => {
     const [writer, standby] = await rolesOf(database);
     const [here, elsewhere] = [

@@ -1,7 +1,7 @@
 /**
- * All servers of a Galera cluster are killed under writes, within a moment of each other: it comes back by itself, as the same
- * cluster, with every acknowledged write. HOLDFAST_GALERA_ENDS says how often, HOLDFAST_SEED with which pauses. Members that begin
- * again with any data lose some: that is what the check has to find.
+ * Kills all servers of a Galera cluster under writes, within moments of each other. The same cluster must come back by
+ * itself, with every acknowledged write. HOLDFAST_GALERA_ENDS sets how often, and HOLDFAST_SEED the pauses. As a
+ * control, the check must catch members that bootstrap from arbitrary data.
  */
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
@@ -19,13 +19,13 @@ import { until } from './verb.ts';
 
 const ENDS = Number(process.env['HOLDFAST_GALERA_ENDS'] ?? 5);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-/** Between the first and the last that is killed; ms. */
+/** The possible delays between the first and the last kill, in ms. */
 const SPREAD = [0, 50, 500, 2_000];
 
 const CLUSTER = { isGalera: true } as const;
 const BROKEN = fileURLToPath(new URL('variants/any-data.ts', import.meta.url));
 
-/** In any order. Who has ended before is back when the last one ends, or not. */
+/** Kills them in random order. An earlier victim may or may not be back when the last one dies. */
 async function endAll(database: ReplicatedDatabase, random: Random): Promise<void> {
   const spread = random.pick(SPREAD);
   const order = database.members.map(({ id }) => ({ id, at: random.next() * spread }));
@@ -57,14 +57,14 @@ test(`a Galera cluster whose servers are all killed comes back ${ENDS} times (se
   }, CLUSTER);
 });
 
-test('a cluster that lacks its latest writes waits until a person names a server', async () => {
+test('a cluster that lacks its latest writes waits until the operator chooses a server', async () => {
   await underWrites(async (database, writers) => {
     await database.complete();
     const [first, second, behind] = database.members.map(({ id }) => id);
     if (first === undefined || second === undefined || behind === undefined) throw new Error('three members');
     await end(database, behind);
     await writers.goOn();
-    // What was reached is noted every second.
+    // The position is recorded every second.
     const { position } = await database.lease();
     await until(
       () => 'the cluster has noted how far it is',
@@ -91,19 +91,19 @@ test('a cluster that lacks its latest writes waits until a person names a server
   }, CLUSTER);
 });
 
-/** The agent, and with it its server. */
+/** Kills the agent, and with it its server. */
 async function end(database: ReplicatedDatabase, id: string): Promise<void> {
   const agent = database.agents.get(id);
   agent?.kill('SIGKILL');
   await agent?.ended;
 }
 
-test('what finds lost writes catches a cluster that begins again with any data', async (t) => {
+test('the lost-write check catches a cluster that bootstraps from arbitrary data', async (t) => {
   await underWrites(
     async (database, writers) => {
       await database.complete();
       const { primary } = await database.healthy();
-      // It stays behind by what is written from now on.
+      // This member misses everything that is written from now on.
       database.killServer(database.members.find(({ id }) => id !== primary)?.id ?? '');
       await writers.goOn();
       for (const { id } of database.members) database.killServer(id);
@@ -117,7 +117,7 @@ test('what finds lost writes catches a cluster that begins again with any data',
 });
 
 for (const part of ['machine', 'agent'])
-  test(`a writer whose ${part} has stood still and that was replaced never calls itself the primary again, also without the lease`, () =>
+  test(`a writer that was replaced while its ${part} was frozen never claims to be the primary again, even without the lease`, () =>
     keepsWrites(async (database, writers) => {
       await database.complete();
       const { epoch, primary } = await database.healthy();
@@ -138,7 +138,7 @@ for (const part of ['machine', 'agent'])
       await database.reachLease([id], true);
     }, CLUSTER));
 
-test('a writer that was replaced and does not become read-only is ended, and joins anew', () =>
+test('a replaced writer that does not become read-only is killed, and rejoins', () =>
   keepsWrites(async (database) => {
     await database.complete();
     const { epoch, primary } = await database.healthy();

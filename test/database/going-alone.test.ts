@@ -1,4 +1,4 @@
-/** One of several servers goes on alone after all have crashed, and has everything that was acknowledged. */
+/** One member continues as a single server after all have crashed, and has every acknowledged write. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createConnection } from 'mysql2/promise';
@@ -9,7 +9,7 @@ import { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 import { Writers } from './writers.ts';
 
-test('the primary goes on alone after a crash, with every acknowledged write', async () => {
+test('the primary becomes a single server after a crash, with every acknowledged write', async () => {
   await using database = await ReplicatedDatabase.create();
   await begin(database);
   const { primary } = await database.healthy();

@@ -1,4 +1,4 @@
-/** Servers that run and can't do their part: a standby that applies nothing, and a primary that has no connection left. */
+/** Tests servers that run but are impaired: a standby that applies nothing, and a primary with no free connection. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
@@ -11,9 +11,9 @@ import { keepsWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 
 const TOO_MANY_CONNECTIONS = 1040;
-/** Fewer than a server has, so that they are soon taken. */
+/** Lower than the usual limit, so that it is reached quickly. */
 const CONNECTIONS = 40;
-/** Longer than the right to take writes holds without a renewal; ms. */
+/** Longer than the lease lasts without a renewal, in ms. */
 const LONG = 3_000;
 
 const STOPS = {
@@ -22,7 +22,7 @@ const STOPS = {
 };
 
 for (const [how, statements] of Object.entries(STOPS))
-  test(`a standby whose SQL thread ${how} resigns, and the primary can end after that`, () =>
+  test(`a standby whose SQL thread ${how} resigns, and the primary can be killed after that`, () =>
     keepsWrites(async (database, writers) => {
       await database.complete();
       const id = (await database.healthy()).standby?.id ?? assert.fail();
@@ -40,7 +40,7 @@ for (const [how, statements] of Object.entries(STOPS))
       await database.changed(epoch);
     }));
 
-/** Takes every connection that a service can get, also each that becomes free, until it is disposed of. */
+/** Takes every connection that a service can get, including any that becomes free, until it is disposed. */
 function takeAll(database: ReplicatedDatabase, id: string): AsyncDisposable & { readonly refused: number } {
   const held: Connection[] = [];
   const over = new AbortController();
@@ -73,7 +73,7 @@ async function agentState(database: ReplicatedDatabase, id: string): Promise<Age
   return agentStateSchema.parse(await (await fetch(`http://127.0.0.1:${agentPort}/state`)).json());
 }
 
-test('a primary whose connections are all taken stays ready, gets another standby, and hands over', () =>
+test('a primary without free connections stays ready, gets another standby, and switches over', () =>
   keepsWrites(async (database, writers) => {
     await database.complete();
     const { primary, standby, epoch } = await database.healthy();

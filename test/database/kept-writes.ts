@@ -1,4 +1,4 @@
-/** Compares what clients were told with what is there. */
+/** Compares the outcomes that clients saw with the rows in the database. */
 import assert from 'node:assert/strict';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -6,7 +6,7 @@ import type { ReplicatedDatabase } from './replicated.ts';
 import { until } from './verb.ts';
 import type { Write } from './writers.ts';
 
-/** What is wrong with a history of writes, against the rows that a server has; a sentence each. */
+/** Returns a message for each contradiction between a write history and a server's rows. */
 export function contradictions(writes: readonly Write[], rows: ReadonlySet<number>): string[] {
   const acknowledged = writes.filter(({ told }) => told === 'acknowledged');
   const lost = acknowledged.filter(({ id }) => !rows.has(id));
@@ -16,7 +16,7 @@ export function contradictions(writes: readonly Write[], rows: ReadonlySet<numbe
     const before = latest.get(write.epoch);
     if (before === undefined || before.at < write.at) latest.set(write.epoch, write);
   }
-  // One server may be named again, and go on meanwhile.
+  // The same server may be the primary in two epochs, and keep serving in between.
   const late = acknowledged.filter(({ epoch, at, server }) =>
     [...latest.values()].some((last) => last.epoch < epoch && at < last.at && last.server !== server),
   );
@@ -29,7 +29,7 @@ export function contradictions(writes: readonly Write[], rows: ReadonlySet<numbe
   ];
 }
 
-/** The same, against what the primary has now; clients may go on meanwhile. */
+/** Like `contradictions`, against the current primary. Clients may keep writing meanwhile. */
 export async function contradictionsIn(
   database: ReplicatedDatabase,
   writes: readonly Write[],
@@ -39,7 +39,7 @@ export async function contradictionsIn(
   return contradictions(before, await rowsAt(database, primary ?? ''));
 }
 
-/** Every member has every acknowledged write, and all have the same. */
+/** Asserts that every member has every acknowledged write, and that all members have the same rows. */
 export async function assertKept(database: ReplicatedDatabase, writes: readonly Write[]): Promise<void> {
   const { primary } = await database.healthy();
   const expected = await rowsAt(database, primary ?? '');
@@ -50,7 +50,7 @@ export async function assertKept(database: ReplicatedDatabase, writes: readonly 
       () =>
         `${id} has the rows of ${primary ?? ''}, and not others: ${different.join(' ')}\n${database.told()}`,
       async () => {
-        // Writes that nobody waits for any more may still come about.
+        // Writes whose clients gave up may still commit.
         const none = new Set<number>();
         const now = await rowsAt(database, (await database.lease()).primary ?? '').catch(() => none);
         const rows = await rowsAt(database, id).catch(() => none);

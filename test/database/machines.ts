@@ -1,12 +1,15 @@
-/** A machine for each member: network namespaces at one switch, whose cables can be cut without a word to anybody. Needs root. */
+/**
+ * Simulates a machine for each member, as network namespaces on one bridge whose links can be cut silently. It needs
+ * root.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** Addresses for tests of network devices, RFC 2544. */
+/** The address range for network benchmarks (RFC 2544). */
 const NETWORK = `198.19.${process.pid % 250}`;
 /** The number of the machine that the test and its clients are on. */
 const CLIENTS = 254;
-/** What is sent to this address of a network card arrives nowhere. */
+/** Packets sent to this MAC address are lost. */
 const NOBODY = '02:00:00:00:00:00';
 const run = promisify(execFile);
 const ip = async (command: string): Promise<void> => void (await run('ip', command.split(' ')));
@@ -22,7 +25,7 @@ export class Machines implements AsyncDisposable {
     this.#numbers = Array.from({ length: count }, (_, index) => index + 1);
   }
 
-  /** They have the numbers from 1 on. */
+  /** The machines are numbered from 1. */
   static async create(count: number): Promise<Machines> {
     const machines = new Machines(count);
     await machines.#connect().catch(async (error: unknown) => {
@@ -56,17 +59,17 @@ export class Machines implements AsyncDisposable {
     return `${NETWORK}.${machine}`;
   }
 
-  /** What a command begins with that is to run there. */
+  /** Returns the prefix that runs a command on this machine. */
   enter(machine: number): string[] {
     return ['nsenter', `--net=/run/netns/${spaceOf(machine)}`];
   }
 
-  /** Nothing gets there or comes from there any more, or everything again. */
+  /** Disconnects the machine completely, or reconnects it. */
   async plug(machine: number, isPlugged: boolean): Promise<void> {
     await ip(`-n ${spaceOf('switch')} link set port${machine} ${isPlugged ? 'master switch' : 'nomaster'}`);
   }
 
-  /** The same between it and the other machines only: clients reach all of them. */
+  /** Like `plug`, but only between this machine and the other members. Clients still reach all of them. */
   async join(machine: number, isJoined: boolean): Promise<void> {
     const lead = (from: number, to: number): Promise<void> =>
       ip(

@@ -1,6 +1,7 @@
 /**
- * The server that takes writes changes at random moments of a migration, which comes by the address for writes. The runs after it end by
- * themselves, and each server has every statement exactly once. HOLDFAST_MIGRATION_FAILOVERS says how often, of each kind.
+ * Changes the primary at random moments of a migration that runs through the write address. The following runs must
+ * finish by themselves, and every server must have each statement exactly once. HOLDFAST_MIGRATION_FAILOVERS sets the
+ * count for each kind.
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -77,7 +78,7 @@ async function rowsAt(url: string, sql: string): Promise<unknown[][]> {
   return rows as unknown[][];
 }
 
-/** Replicas and the proxy follow a little later. */
+/** Retries, because the replicas and the proxy lag a little. */
 async function succeeds(work: () => Promise<unknown>): Promise<void> {
   let problem: unknown;
   await until(

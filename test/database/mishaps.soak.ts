@@ -1,6 +1,6 @@
 /**
- * What goes wrong in practice with several servers, one thing at a time, under writes. After each, writes go on by themselves, and every
- * server has all that was acknowledged.
+ * Injects realistic faults, one at a time, under writes. After each, writes must resume by themselves, and every server
+ * must have every acknowledged write.
  */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
@@ -18,16 +18,16 @@ import { keepsWrites, type WorkUnderWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 import type { Writers } from './writers.ts';
 
-/** Longer than the right to take writes holds without a renewal; ms. */
+/** Longer than the lease lasts without a renewal, in ms. */
 const LONG = 5_000;
-/** So many writes a standby has not applied: more than it may lack to be named. */
+/** The standby's backlog. It is more than a replica may lag to become the standby. */
 const MUCH = 1_200;
 
 function others(database: ReplicatedDatabase, { primary }: Lease): string[] {
   return database.members.map(({ id }) => id).filter((id) => id !== primary);
 }
 
-/** Waits until a member's server follows the others with everything that it received applied. */
+/** Waits until a member's server replicates and has applied everything that it received. */
 async function follows(database: ReplicatedDatabase, id: string): Promise<void> {
   await until(
     () => `${id} follows: ${database.told()}`,
@@ -38,7 +38,7 @@ async function follows(database: ReplicatedDatabase, id: string): Promise<void> 
   );
 }
 
-/** The agent, and with it its server. */
+/** Kills the agent, and with it its server. */
 async function end(database: ReplicatedDatabase, id: string): Promise<void> {
   database.agents.get(id)?.kill('SIGKILL');
   await database.agents.get(id)?.ended;
@@ -98,7 +98,7 @@ async function fillDiskOf(
 test('the disk of the primary is full', () => keepsWrites(onSmallDisk('primary')));
 test('the disk of a replica is full', () => keepsWrites(onSmallDisk('standby')));
 
-test('the primary ends while the standby has much to apply', () =>
+test('the primary dies while the standby has a large backlog', () =>
   keepsWrites(async (database, writers) => {
     const lease = await database.healthy();
     const standby = await connected(database, lease.standby?.id ?? '');
@@ -108,7 +108,7 @@ test('the primary ends while the standby has much to apply', () =>
       () => isBehind(database, lease.standby?.id ?? '', lease.primary ?? ''),
     );
     database.killServer(lease.primary ?? '');
-    // Once a second; by the fifth time the former primary has been free to go on itself.
+    // The line is logged once a second. By the fifth, the former primary could have resumed by itself.
     await until(
       () => `the standby waits for what it has received: ${database.told()}`,
       () => database.told().split('applies its relay log').length > 5,
@@ -117,7 +117,7 @@ test('the primary ends while the standby has much to apply', () =>
     await writers.goOn();
   }));
 
-test('a copy of the data is broken off at either end', () =>
+test('a clone is interrupted at either end', () =>
   keepsWrites(async (database) => {
     const lease = await database.healthy();
     const [id = ''] = others(database, lease);
@@ -145,7 +145,7 @@ test('a copy of the data is broken off at either end', () =>
     );
   }));
 
-test('a copy of the data that is made while no replica is there has no write acknowledged', () =>
+test('a clone taken while no replica is connected causes no write to be acknowledged', () =>
   keepsWrites(async (database, writers) => {
     await database.complete();
     const lease = await database.healthy();
@@ -175,7 +175,7 @@ test('a copy of the data that is made while no replica is there has no write ack
     database.start(last);
   }));
 
-test('the standby ends while the only other server gets its copy, and the primary stays', () =>
+test('the standby dies while the only other server is cloning, and the primary stays', () =>
   keepsWrites(async (database) => {
     await database.complete();
     const lease = await database.healthy();
@@ -190,7 +190,7 @@ test('the standby ends while the only other server gets its copy, and the primar
     database.start(standby);
   }));
 
-test('the primary ends with a change of the schema that nobody has acknowledged, and comes back', async () => {
+test('the primary dies with an unacknowledged schema change, and comes back', async () => {
   await using database = await ReplicatedDatabase.create();
   await begin(database);
   await database.complete();
@@ -226,7 +226,7 @@ test('the primary ends with a change of the schema that nobody has acknowledged,
 });
 
 for (const who of ['the primary', 'everybody'] as const)
-  test(`the lease is out of reach for ${who}`, () =>
+  test(`the lease is unreachable for ${who}`, () =>
     keepsWrites(async (database, writers) => {
       const { epoch, primary } = await database.healthy();
       const ids = who === 'everybody' ? database.members.map(({ id }) => id) : [primary ?? ''];
@@ -237,7 +237,7 @@ for (const who of ['the primary', 'everybody'] as const)
       assert.equal((await database.healthy()).epoch, epoch, 'that alone is no reason to change the primary');
     }));
 
-test('the next primary ends while it takes over', () =>
+test('the next primary dies during its promotion', () =>
   keepsWrites(async (database, writers) => {
     const lease = await database.healthy();
     database.killServer(lease.primary ?? '');
@@ -249,7 +249,7 @@ test('the next primary ends while it takes over', () =>
     await writers.goOn();
   }));
 
-test('the primary ends in the middle of a switchover', () =>
+test('the primary dies in the middle of a switchover', () =>
   keepsWrites(async (database, writers) => {
     for (const pause of [0, 20, 60, 150, 400]) {
       const lease = await database.healthy();

@@ -1,6 +1,6 @@
 /**
- * Several servers of newer series than Debian 12 has. The package of 11.4 has the server and its client only, so those of 11.8 copy
- * and replay its data.
+ * Runs the multi-server tests on newer series than Debian 12 has. The 11.4 package has only the server and its client,
+ * so the tools of 11.8 clone and replay its data.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

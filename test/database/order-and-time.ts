@@ -1,4 +1,4 @@
-/** What the section "Order and time" of docs/database.md says, asked for at a running application. */
+/** Checks the section "Order and time" of docs/database.md against a running application. */
 import assert from 'node:assert/strict';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { openPool } from '../../examples/community/shared/database.ts';
@@ -12,10 +12,10 @@ export interface Addresses {
 
 const ROWS = 200;
 
-/** How a reader comes to see what a writer has written. */
+/** How a reader waits for a writer's write in each topology. */
 const OWN_WRITE = { single: () => Promise.resolve(), replication: waitAsReplica, galera: waitAsGalera };
 
-/** Has to find the table names `one_after_the_other` and `stamped` free. */
+/** The table names `one_after_the_other` and `stamped` must be unused. */
 export async function assertOrderAndTime(
   addresses: Addresses,
   topology: keyof typeof OWN_WRITE,
@@ -56,7 +56,7 @@ export async function assertOrderAndTime(
   }
 }
 
-/** Whoever reads elsewhere while writes are made sees them without a gap, as far as they have come. */
+/** A reader on another server sees a gapless prefix of the writes in progress. */
 async function assertSameOrder(writer: Connection, reader: Connection): Promise<void> {
   const written = (async (): Promise<void> => {
     for (let n = 1; n <= ROWS; n += 1) await writer.query('INSERT INTO one_after_the_other VALUES (?)', [n]);
@@ -73,7 +73,7 @@ async function assertSameOrder(writer: Connection, reader: Connection): Promise<
   await written;
 }
 
-/** The helper of the example sees each write at once, and reads at a replica where there is one. */
+/** The example's helper sees each write at once, and reads from a replica if there is one. */
 async function assertExampleReads(
   { writes, reads }: Addresses,
   writer: Connection,
@@ -95,7 +95,7 @@ async function assertExampleReads(
   }
 }
 
-/** As docs/database.md tells applications to. */
+/** Waits as docs/database.md tells applications to. */
 async function waitAsReplica(writer: Connection, reader: Connection): Promise<void> {
   const [written] = await rowsOf(writer, 'SELECT @@last_gtid AS position');
   const [waited] = await rowsOf(reader, 'SELECT MASTER_GTID_WAIT(?, 20) AS result', [written?.['position']]);

@@ -1,6 +1,6 @@
 /**
- * Each member on a machine of its own, with a real network between them that is cut: nothing is refused or closed, packets just do not
- * arrive. Writes go on, and nobody sees anything that one server alone could not have shown.
+ * Puts each member in its own network namespace and partitions the network. Nothing is refused or closed: packets are
+ * just lost. Writes must resume, and no client may see anything that a single server could not have shown.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -12,7 +12,10 @@ import { SlowNetwork } from './slow-network.ts';
 import { keepsWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 
-/** A former Galera writer whose commits hang is ended on its way there. The next fault would then be the second of two at once. */
+/**
+ * A former Galera writer whose commits hang is killed while it becomes read-only. The next fault would then overlap
+ * with that one.
+ */
 function isReadOnly(database: ReplicatedDatabase, id: string): Promise<void> {
   const ask = async (): Promise<boolean> => {
     await using connection = await connected(database, id);
@@ -60,7 +63,7 @@ for (const [topology, differences] of [
     );
   });
 
-test('with 40 ms between the servers the primary ends, and the next one hands over', async () => {
+test('with 40 ms between the servers the primary dies, and the next one switches over', async () => {
   using network = new SlowNetwork();
   await keepsWrites(
     async (database, writers) => {

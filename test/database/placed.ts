@@ -1,23 +1,23 @@
-/** Where the members of a test's database are, and what each is told of the others. */
+/** The addresses of a test database's members, and each member's view of the others. */
 import { join } from 'node:path';
 import type { MemberSettings } from '../../src/database/agent/agent-settings.ts';
 import { freePort } from '../support/free-port.ts';
 import type { Machines } from './machines.ts';
 
-/** How the agents differ from the usual. */
+/** How the agents differ from the defaults. */
 export interface Differences {
   readonly env?: Readonly<Record<string, string>>;
-  /** The same, for one member. */
+  /** Extra environment variables for one member. */
   readonly envOf?: (id: string) => Readonly<Record<string, string>>;
-  /** A module that each loads first. */
+  /** A module that each agent loads first. */
   readonly variant?: string;
-  /** At which port others reach a member's server, if not at its own. */
+  /** Maps a server's port to the port at which other members reach it. */
   readonly reachedAt?: (port: number) => Promise<number>;
-  /** The same of its agent. */
+  /** The same mapping for its agent's port. */
   readonly agentReachedAt?: (port: number) => Promise<number>;
-  /** Each is on one of these, by its number; otherwise all are on this machine. */
+  /** Puts each member on the machine with its number. By default all run on this machine. */
   readonly machines?: Machines;
-  /** They form a Galera cluster. */
+  /** The members form a Galera cluster. */
   readonly isGalera?: true;
 }
 
@@ -25,7 +25,7 @@ export interface Placed {
   readonly id: string;
   readonly number: number;
   readonly host: string;
-  /** Of the server, and where others reach it. */
+  /** The server's own port, and the port at which other members reach it. */
   readonly port: number;
   readonly reachedAt: number;
   readonly agentPort: number;
@@ -34,7 +34,7 @@ export interface Placed {
   readonly group: MemberSettings['group'];
 }
 
-/** @param number from 1 on */
+/** @param number the member's 1-based number */
 export async function placeMember(number: number, folder: string, differences: Differences): Promise<Placed> {
   const id = `db-${number}`;
   const port = await freePort();
@@ -47,7 +47,7 @@ export async function placeMember(number: number, folder: string, differences: D
   return { id, number, host, port, reachedAt, agentPort, agentReachedAt, identity, group };
 }
 
-/** Nobody sees the processes of another machine. */
+/** A member cannot see the processes on another machine. */
 export function asKnownTo(self: Placed, member: Placed): MemberSettings {
   const { id, host, reachedAt: port, agentReachedAt: agentPort, identity, group } = member;
   return { id, host, port, agentPort, group, ...(host === self.host ? { identity } : {}) };

@@ -12,7 +12,7 @@ import { startTool } from '../../src/database/replication/tool.ts';
 import { freePort } from '../support/free-port.ts';
 import { eventually, haproxyBinary, HOST } from '../support/haproxy.ts';
 
-/** What an agent responds to a path. `lost` fails that one check without a response. */
+/** An agent's response to a path. `lost` fails that one check without a response. */
 type Response = number | 'lost';
 
 class Member {
@@ -56,7 +56,7 @@ async function startProxy(t: TestContext, edit = (config: string): string => con
   return { one, two, writePort, readPort };
 }
 
-/** Who responds on this connection; undefined when it is closed. */
+/** Returns the name of the server on this connection, or undefined if it is closed. */
 function ping(socket: Socket): Promise<string | undefined> {
   if (socket.destroyed) return Promise.resolve(undefined);
   return new Promise((resolve) => {
@@ -66,7 +66,7 @@ function ping(socket: Socket): Promise<string | undefined> {
   });
 }
 
-/** A connection that has reached this server, or was refused. */
+/** Returns a connection that has reached the expected server, or was refused. */
 async function reaching(port: number, expected: string | undefined): Promise<Socket> {
   let socket: Socket | undefined;
   await eventually(`a new connection reaches ${expected}`, async () => {

@@ -1,4 +1,7 @@
-/** The proxy of a database has just started, and no agent has answered it yet. HAProxy is real; each server only says its name. */
+/**
+ * Tests a proxy that has just started, before any agent has responded. HAProxy is real, and each server only sends its
+ * name.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -22,7 +25,7 @@ for (const [where, isTold] of [
   ['on a machine', false],
   ['in a pod', true],
 ] as const) {
-  test(`${where} the address for writes leads nowhere until an agent has said that it is the primary`, async (t) => {
+  test(`${where} the write address routes nowhere until an agent has reported that it is the primary`, async (t) => {
     const { reached, letAgentsAnswer } = await startProxy(t, { isTold, callsDown: true });
     assert.equal(await reached(), NOBODY);
     letAgentsAnswer();
@@ -30,14 +33,14 @@ for (const [where, isTold] of [
     assert.deepEqual([await reached(), await reached()], [PRIMARY, PRIMARY]);
   });
 
-  test(`${where} a proxy that does not call its servers down is caught leading to a replica`, async (t) => {
+  test(`${where} a proxy that does not mark its servers down is caught routing to a replica`, async (t) => {
     const { reached } = await startProxy(t, { isTold, callsDown: false });
     assert.ok([await reached(), await reached()].includes('db-1'));
   });
 }
 
 interface StartedProxy {
-  /** Who answers a new connection at the address for writes. */
+  /** Returns the server that a new connection to the write address reaches. */
   readonly reached: () => Promise<string | undefined>;
   readonly letAgentsAnswer: () => void;
 }

@@ -1,4 +1,4 @@
-/** A database of several servers, real ones: an agent each, on this machine, and whatever happens to them. */
+/** A real multi-server database on this machine, with one agent per member and helpers for injecting faults. */
 import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -23,9 +23,9 @@ export class ReplicatedDatabase {
   readonly members: readonly Placed[];
   readonly store: FileLeaseStore;
   readonly agents = new Map<string, Verb>();
-  /** Of the agents that are started from now on. */
+  /** The topology of the agents that are started from now on. */
   topology: SeveralServers;
-  /** Also those that have ended, with what they said. */
+  /** All agent processes, including those that have exited, for their output. */
   readonly #said: Verb[] = [];
 
   readonly #differences: Differences;
@@ -51,12 +51,12 @@ export class ReplicatedDatabase {
     return database;
   }
 
-  /** Each member reaches the lease by a way of its own. */
+  /** Each member reaches the lease through its own path. */
   #wayToLease(id: string): string {
     return join(this.folder, `${id}-lease`);
   }
 
-  /** For these members the lease is out of reach until they are told the opposite. */
+  /** Makes the lease unreachable or reachable for these members. */
   async reachLease(ids: readonly string[], isReached: boolean): Promise<void> {
     for (const id of ids) {
       const way = this.#wayToLease(id);
@@ -65,7 +65,7 @@ export class ReplicatedDatabase {
     }
   }
 
-  /** A member's machine loses its network, and with it the lease; or gets both back. */
+  /** Disconnects a member's machine from the network and the lease, or reconnects it. */
   async plug(id: string, isPlugged: boolean): Promise<void> {
     const { machines } = this.#differences;
     if (machines === undefined) throw new Error('all members are on this machine');
@@ -87,8 +87,8 @@ export class ReplicatedDatabase {
   }
 
   /**
-   * @param alone as a server without others, which takes writes by itself
-   * @param accounts another folder than the others have
+   * @param alone starts it as a single server
+   * @param accounts a different accounts folder than the other members have
    */
   start(id: string, { alone = false, accounts = join(this.folder, 'accounts') } = {}): void {
     const member = this.#member(id);
@@ -130,12 +130,12 @@ export class ReplicatedDatabase {
     return this.store.read();
   }
 
-  /** Has another member become the primary, as a person does by `database switchover`. */
+  /** Requests a switchover, as `database switchover` does. */
   async want(wanted: string): Promise<void> {
     while (!(await this.store.change(await this.lease(), { wanted })).isDone);
   }
 
-  /** Resolves when a primary takes writes and a standby has them. */
+  /** Resolves when a primary accepts writes and has a standby. */
   async healthy(): Promise<Lease> {
     let lease = await this.lease();
     await until(
@@ -148,7 +148,7 @@ export class ReplicatedDatabase {
     return lease;
   }
 
-  /** Resolves when every server takes part, and applies what the primary writes. */
+  /** Resolves when every server has joined and applies the primary's writes. */
   async complete(): Promise<void> {
     await this.healthy();
     await until(
@@ -160,7 +160,7 @@ export class ReplicatedDatabase {
     );
   }
 
-  /** Resolves when there is another primary than in `epoch`, which takes writes. */
+  /** Resolves when a primary of a later epoch accepts writes. */
   async changed(epoch: number): Promise<Lease> {
     let lease = await this.lease();
     await until(
@@ -173,12 +173,12 @@ export class ReplicatedDatabase {
     return lease;
   }
 
-  /** The process of a member's server. */
+  /** Returns the pid of a member's server. */
   serverOf(id: string): number {
     return (JSON.parse(readFileSync(this.#member(id).identity, 'utf8')) as { pid: number }).pid;
   }
 
-  /** Ends a member's server by SIGKILL, if it has one. */
+  /** Kills a member's server with SIGKILL, if it has one. */
   killServer(id: string): void {
     const identity = JSON.parse(readFileSync(this.#member(id).identity, 'utf8')) as ProcessIdentity;
     if (isAlive(identity)) process.kill(identity.pid, 'SIGKILL');
@@ -195,13 +195,13 @@ export class ReplicatedDatabase {
     return this.urlAt(port, user, host);
   }
 
-  /** The same accounts by another way, such as a proxy. */
+  /** Returns a URL with the same accounts at another address, such as a proxy's. */
   urlAt(port: number, user = SERVICE, host = '127.0.0.1'): string {
     const login = { user, password: `password of ${user}` };
     return connectionUrl({ ...login, host, port, database: 'app' });
   }
 
-  /** From now on agents that have ended are started again, as a kubelet does. */
+  /** Restarts agents that exit from now on, as a kubelet does. */
   keepStarting(): void {
     this.#restarting = this.#restart(this.#over.signal);
   }
@@ -218,7 +218,7 @@ export class ReplicatedDatabase {
     }
   }
 
-  /** What the agents have said. */
+  /** Returns the agents' logs. */
   told(): string {
     return [...this.agents]
       .map(([id, agent]) =>

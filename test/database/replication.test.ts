@@ -1,6 +1,6 @@
 /**
- * A replicated database under writes, with real servers: whatever ends, what was acknowledged is there, and nobody else has
- * acknowledged anything meanwhile.
+ * Tests a real replicated database under writes. Whatever is killed, every acknowledged write survives, and no second
+ * primary acknowledges anything.
  */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
@@ -16,7 +16,7 @@ import type { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 
-/** Each server has accounts of its own, which follow the tables there. */
+/** Each server has its own accounts, whose privileges follow its tables. */
 async function mayMakeSure(database: ReplicatedDatabase, primary: string): Promise<void> {
   const service = await createConnection(connectionOptions(database.url(primary)));
   await until(

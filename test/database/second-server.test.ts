@@ -1,4 +1,6 @@
-/** MariaDB tries for half a minute to get the data, so this has a file of its own and runs beside the others. */
+/**
+ * MariaDB retries the data lock for half a minute, so this test has its own file and runs in parallel with the others.
+ */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -8,7 +10,7 @@ import { test } from 'node:test';
 import { requireProgram } from '../../src/base/programs.ts';
 import { databaseAnswers, startMariadb } from '../support/mariadb.ts';
 
-test('a second server on the same data ends by itself and the first one goes on', async () => {
+test('a second server on the same data exits by itself, and the first one keeps running', async () => {
   const server = await startMariadb();
   try {
     const program = requireProgram('mariadbd', process.env['PATH'] ?? '');

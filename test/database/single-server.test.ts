@@ -1,4 +1,4 @@
-/** A server as Holdfast configures it: who may do what, and what survives what. */
+/** Tests a server as Holdfast configures it: privileges and durability. */
 
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
@@ -79,7 +79,7 @@ test('no account reaches a database whose name only looks alike', async () => {
   await refused(server.urlOf(accounts.migrator), 'SELECT * FROM axb.t');
 });
 
-test('the migrator changes the schema, and may not pass its rights on', async () => {
+test('the migrator changes the schema, and may not grant its privileges', async () => {
   const url = server.urlOf(accounts.migrator);
   await using(url, async (connection) => {
     await connection.query('CREATE TABLE m (id INT)');
@@ -98,7 +98,7 @@ test('order, time and numbers are as the manual says of one server', async () =>
   await assertOrderAndTime({ writes: url, reads: url }, 'single');
 });
 
-test('nobody logs in without a password', async () => {
+test('no account logs in without a password', async () => {
   const [rows] = await using(server.url(), (admin) =>
     admin.query<RowDataPacket[]>('SELECT DISTINCT User AS user FROM mysql.global_priv ORDER BY User'),
   );
@@ -110,7 +110,7 @@ test('nobody logs in without a password', async () => {
   assert.ok(!answer.answers && answer.refused);
 });
 
-test('a new start changes a password, adds and removes services, and leaves other accounts alone', async () => {
+test('a restart changes a password, adds and removes services, and leaves other accounts alone', async () => {
   await using(server.url(), (admin) => admin.query("CREATE USER mine@localhost IDENTIFIED BY 'x'"));
   const rotated = { user: login.user, password: 'new' };
   const shop = { user: 'holdfast-service-shop', password: 'shop' };
@@ -146,14 +146,14 @@ test('committed rows survive a SIGKILL, others are gone', async () => {
   assert.deepEqual({ ...rows[0] }, { n: 100, top: 99 });
 });
 
-test('a probe ends in time when nobody answers, and when it is stopped', async () => {
+test('a probe ends in time when nothing responds, and when it is aborted', async () => {
   const closed = `mysql://u:p@127.0.0.1:${await freePort()}/x`;
   const answer = await probeDatabase(closed, 5_000, never);
   assert.ok(!answer.answers && !answer.refused && /ECONNREFUSED/.test(answer.reason));
   assert.equal(await databaseAnswers(server.url(), 5_000, AbortSignal.abort()), false);
 });
 
-test('a data folder is whole or not there, and what a killed maker left is removed', async () => {
+test("a data directory is complete or absent, and a killed installer's leftovers are removed", async () => {
   const parent = await mkdtemp(join(tmpdir(), 'holdfast data-'));
   try {
     const folder = join(parent, 'the data');
@@ -170,7 +170,7 @@ test('a data folder is whole or not there, and what a killed maker left is remov
   }
 });
 
-test('an installer that fails is reported with its words, and leaves nothing', async () => {
+test('an installer that fails is reported with its output, and leaves nothing', async () => {
   const parent = await mkdtemp(join(tmpdir(), 'holdfast-data-'));
   try {
     const script = '#!/bin/sh\necho "FATAL ERROR: the disk is full" >&2\nexit 1\n';

@@ -1,11 +1,11 @@
-/** A network between servers that takes its time: what is on its way when one end dies never arrives. */
+/** A network with latency. Data in flight is lost when one end dies. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 export interface NetworkTraits {
-  /** One way; ms. */
+  /** The one-way latency, in ms. */
   readonly latency?: number;
-  /** The address that servers see their clients come from. */
+  /** The source address that servers see. */
   readonly from?: string;
 }
 
@@ -19,7 +19,7 @@ export class SlowNetwork implements Disposable {
     this.#from = from;
   }
 
-  /** @returns a port at which the server at `port` is reached slowly */
+  /** @returns a port that reaches the server at `port` with latency */
   async reach(port: number): Promise<number> {
     const server = createServer((near) => {
       const far = connect({ host: '127.0.0.1', port, localAddress: this.#from });
@@ -39,7 +39,7 @@ export class SlowNetwork implements Disposable {
 
 function pass(from: Socket, to: Socket, latency: number): void {
   from.setNoDelay(true);
-  // Even the shortest timer would lose an answer after which the connection is closed.
+  // Even the shortest timer would lose a response that is followed by a close.
   if (latency === 0) from.pipe(to);
   else from.on('data', (data) => setTimeout(() => to.writable && to.write(data), latency));
   from.on('error', () => undefined);

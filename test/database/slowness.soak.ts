@@ -12,7 +12,7 @@ for (const [topology, differences] of [
   ['replication', {}],
   ['galera', { isGalera: true }],
 ] as const)
-  test(`a switchover on ${topology} waits for a long write while other writes go on`, () =>
+  test(`a switchover on ${topology} waits for a long write while other writes continue`, () =>
     keepsWrites(async (database, writers) => {
       await redundant(database);
       const { primary, standby, epoch } = await database.healthy();
@@ -40,7 +40,7 @@ for (const [topology, differences] of [
       assert.doesNotMatch(database.told(), /(?:ends|kills|stops) its server/);
     }, differences));
 
-test('a primary that hangs is not killed while nobody could replace it', () =>
+test('a primary that hangs is not killed while no standby could replace it', () =>
   underWrites(async (database, writers) => {
     await redundant(database);
     const { primary, epoch } = await database.healthy();
@@ -59,7 +59,7 @@ test('a primary that hangs is not killed while nobody could replace it', () =>
     assert.deepEqual([database.serverOf(primary ?? ''), (await database.healthy()).epoch], [pid, epoch]);
   }));
 
-test('a primary without a standby keeps its connections while the lease is out of reach', () =>
+test('a primary without a standby keeps its connections while the lease is unreachable', () =>
   underWrites(async (database) => {
     await redundant(database);
     const { primary } = await database.healthy();
@@ -108,7 +108,7 @@ test('a standby that is busy with one transaction is reported as behind, and a f
     holder.destroy();
   }));
 
-test('a clone goes on through a failover', () =>
+test('a clone continues through a failover', () =>
   keepsWrites(async (database) => {
     await redundant(database);
     const { primary, standby, epoch } = await database.healthy();

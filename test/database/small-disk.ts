@@ -1,4 +1,4 @@
-/** A disk of its own for a member, which can be full while those of the others are not. */
+/** Gives a member its own disk, which can fill up independently of the others. */
 import { execFile } from 'node:child_process';
 import { mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -177,7 +177,7 @@ soak('a replica with acknowledged writes that the primary lacks stops the databa
     await writers[Symbol.asyncDispose]();
     await redundant(database);
     await endAgent(database, intact, 'SIGKILL');
-    // Two volumes and the lease agree with each other, so nothing can tell that they are older.
+    // Two volumes and the lease agree with each other, so nothing can detect that they are outdated.
     await whileDown(database, restored, async () => {
       for (const id of restored) await spoilVolume(database, id, 'older');
       await spoilLease(database, 'older');

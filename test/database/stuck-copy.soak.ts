@@ -1,4 +1,4 @@
-/** A copy that has stopped all writes for good is noticed at a real server. Here a write stops it that nobody acknowledges. */
+/** A real donor whose clone has blocked all writes is detected. Here an unacknowledged write blocks the clone. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { until } from './verb.ts';
 const ADMIN = { user: 'holdfast', password: 'password of holdfast' };
 const TIMEOUT = 60_000;
 
-test('a server whose copy has stopped all writes is ended', async () => {
+test('a donor whose clone has blocked all writes is killed', async () => {
   await using database = await ReplicatedDatabase.create();
   database.start('db-1');
   await database.want('db-1');

@@ -1,6 +1,7 @@
 /**
- * Servers hand over to each other while clients use the address for writes: nobody there reads what is old, loses what was acknowledged,
- * or sees another order. HOLDFAST_SWITCHOVERS says how often. A member that hands over while clients are still led to it is caught.
+ * Switches over repeatedly while clients use the write address. No client may read stale data, lose an acknowledged
+ * write or see a different order. HOLDFAST_SWITCHOVERS sets the count. As a control, the check must catch a member that
+ * switches over while proxies still route to it.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -19,12 +20,12 @@ import { until } from './verb.ts';
 const TIMES = Number(process.env['HOLDFAST_SWITCHOVERS'] ?? 10);
 const VARIANT = fileURLToPath(new URL('variants/hand-over-at-once.ts', import.meta.url));
 
-/** How long a server that has handed over applies nothing; ms. */
+/** How long a former primary applies nothing, in ms. */
 const BEHIND = 700;
 
 /**
- * The server that has just handed over applies nothing of what the next one writes for a while, as one that has much to do. Whoever is
- * still led to it reads old data.
+ * Switches over and stalls replication on the former primary for a while. Any client that is still routed to it reads
+ * stale data.
  */
 async function handOver(database: ReplicatedDatabase): Promise<void> {
   const lease = await database.healthy();
@@ -38,22 +39,22 @@ async function handOver(database: ReplicatedDatabase): Promise<void> {
       return now.epoch !== epoch || now.state !== state;
     },
   );
-  // On a busy machine it may have been ended, as one that was late.
+  // On a busy machine it may have been killed for being too slow.
   await former.query('FLUSH TABLES WITH READ LOCK').catch(() => undefined);
   await delay(BEHIND);
   former.destroy();
   await database.changed(epoch);
 }
 
-/** Broken off at the first finding. */
+/** Stops at the first finding. */
 async function contradictions(t: TestContext, differences: Differences): Promise<string[]> {
   await using database = await ReplicatedDatabase.create(3, differences);
   await begin(database);
-  // A Galera server that gives the third one a copy is not in step, and is refused.
+  // A Galera donor is not synced, so it would be refused as the target.
   await database.complete();
   await asMigrator(database, (migrator) => AddressClients.prepare(migrator));
   await using writes = await WriteAddress.open(database, { from: '127.0.0.2' });
-  // It notices later than the other one.
+  // This proxy notices changes later than the other one.
   await using looks = await WriteAddress.open(database, { from: '127.0.0.3', interval: '1s' });
   await using clients = new AddressClients(writes.url, looks.url);
   const { history } = clients;
@@ -72,11 +73,11 @@ for (const [topology, differences] of [
   ['replication', {}],
   ['galera', { isGalera: true }],
 ] as const) {
-  test(`${TIMES} switchovers with ${topology} show no client anything old`, async (t) => {
+  test(`${TIMES} switchovers with ${topology} cause no stale read`, async (t) => {
     assert.deepEqual(await contradictions(t, differences), []);
   });
 
-  test(`clients notice when ${topology} hands over too early`, async (t) => {
+  test(`clients notice when ${topology} switches over too early`, async (t) => {
     const found = await contradictions(t, { ...differences, variant: VARIANT });
     t.diagnostic(found.join('; '));
     assert.notDeepEqual(found, []);

@@ -1,4 +1,7 @@
-/** Tables of other engines than InnoDB on several real servers: existing ones cost no clone and no row, and new ones are refused. */
+/**
+ * Tests non-InnoDB tables on several real servers. Existing ones cause no re-clone and lose no row, and new ones are
+ * refused.
+ */
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { test } from 'node:test';
@@ -165,7 +168,7 @@ test('Galera refuses new tables of other engines, runs a history that converts o
     'INSERT INTO keyless VALUES (1)',
   );
 
-  // As an earlier version, which did not refuse it, has left it.
+  // An older release did not refuse this table.
   const old = [
     'SET @mode = @@wsrep_mode',
     "SET GLOBAL wsrep_mode = ''",

@@ -1,6 +1,6 @@
 /**
- * Servers that copy each other change the way in which they do it, again and again, and are killed while they do so: nothing that was
- * acknowledged is lost, and they get there by themselves.
+ * Changes the topology repeatedly and kills servers during the change. No acknowledged write may be lost, and the
+ * change must complete by itself.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -13,10 +13,10 @@ import { Writers } from './writers.ts';
 
 const CHANGES = Number(process.env['HOLDFAST_TOPOLOGY_CHANGES'] ?? 6);
 const SEED = Number(process.env['HOLDFAST_SEED'] ?? 1);
-/** After the last server was told of the change; ms. */
+/** The time after the last server got the new topology, in ms. */
 const WITHIN = 5_000;
 
-/** The server that takes writes, all of them, or any one; or its agent with it. */
+/** Kills the primary, all servers or a random one, possibly with its agent. */
 async function killSome(database: ReplicatedDatabase, random: Random): Promise<string> {
   const { primary } = await database.lease();
   const ids = database.members.map(({ id }) => id);

@@ -1,4 +1,4 @@
-/** Servers that copy each other change the way in which they do it, under writes, and nothing that was acknowledged is lost. */
+/** Changes the topology under writes, without losing an acknowledged write. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { begin, changed, endAgent } from './by-topology.ts';
@@ -12,7 +12,7 @@ test('replicas become a Galera cluster after all have crashed, and replicas agai
   await using writers = new Writers(database, 4);
   await writers.goOn();
 
-  // Some writes are half done then, and only a server with the log of a replica can finish them.
+  // Some writes are then half finished, and only a server with a binary log can recover them.
   await Promise.all(database.members.map(({ id }) => endAgent(database, id, 'SIGKILL')));
   database.topology = 'galera';
   for (const { id } of database.members) database.start(id);

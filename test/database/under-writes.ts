@@ -1,4 +1,4 @@
-/** Servers that clients write to all the time, as most tests with several servers begin and end. */
+/** The common setup and final checks of multi-server tests under continuous writes. */
 import assert from 'node:assert/strict';
 import { asMigrator, begin } from './by-topology.ts';
 import { AddressClients, MONEY } from './clients/clients.ts';
@@ -11,7 +11,7 @@ import { Writers } from './writers.ts';
 
 export type WorkUnderWrites = (database: ReplicatedDatabase, writers: Writers) => Promise<void>;
 
-/** Works with three servers that clients write to. */
+/** Runs `work` on three servers that clients write to. */
 export async function underWrites(work: WorkUnderWrites, differences: Differences = {}): Promise<void> {
   await using database = await ReplicatedDatabase.create(3, differences);
   await begin(database);
@@ -21,12 +21,12 @@ export async function underWrites(work: WorkUnderWrites, differences: Difference
 }
 
 /**
- * The same. After that writes go on, every server has all that was acknowledged, and clients at the address for writes have seen nothing
- * that one server alone could not have shown.
+ * Like `underWrites`, and then checks that writes resume, that every server has every acknowledged write, and that
+ * clients saw nothing that a single server could not have shown.
  */
 export function keepsWrites(work: WorkUnderWrites, differences: Differences = {}): Promise<void> {
   return underWrites(async (database, writers) => {
-    // A copy for the third server may end connections, and faults need a server to strike.
+    // Cloning the third server may kill connections, and faults need a running server to hit.
     await database.complete();
     await asMigrator(database, (migrator) => AddressClients.prepare(migrator));
     await using address = await WriteAddress.open(database, { from: '127.0.0.2' });

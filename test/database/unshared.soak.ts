@@ -1,4 +1,6 @@
-/** Transactions that only one server has: its data is copied anew, and they are saved to a file and reported until that is removed. */
+/**
+ * A member with errant transactions is re-cloned. They are saved to a file, and reported until that file is removed.
+ */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { readFile, rm, stat } from 'node:fs/promises';
@@ -11,7 +13,7 @@ import { ReplicatedDatabase } from './replicated.ts';
 import { keepsWrites } from './under-writes.ts';
 import { until } from './verb.ts';
 
-/** Resolves with the file, once the member follows the others again and tells of it. */
+/** Resolves with the file once the member replicates again and reports it. */
 async function reported(database: ReplicatedDatabase, id: string): Promise<string> {
   let file: string | undefined;
   await until(
@@ -29,13 +31,13 @@ async function rowsOf(connection: Connection, sql: string): Promise<unknown> {
   return (await connection.query({ sql, rowsAsArray: true }))[0];
 }
 
-test('a replica has transactions that nobody else has', () =>
+test('a replica has errant transactions', () =>
   keepsWrites(async (database) => {
     await database.complete();
     const { primary, standby } = await database.healthy();
     const { id } = database.members.find((one) => ![primary, standby?.id].includes(one.id)) ?? assert.fail();
     const replica = await connected(database, id, 'holdfast');
-    // Writes at the wrong place, as a person makes them; they are in two files of the log.
+    // These errant writes, as an operator might make them, span two binary log files.
     await replica.query('STOP SLAVE');
     await replica.query('CREATE TABLE app.astray (note TEXT)');
     await replica.query('FLUSH LOCAL BINARY LOGS');
@@ -61,7 +63,7 @@ test('a replica has transactions that nobody else has', () =>
     );
   }));
 
-test('a waiting commit that KILL QUERY lets through frees no other write, and is saved when its primary ends', async () => {
+test('a waiting commit that KILL QUERY releases frees no other write, and is saved when its primary dies', async () => {
   await using database = await ReplicatedDatabase.create();
   await begin(database);
   await database.complete();

@@ -1,4 +1,4 @@
-/** Verbs as processes, with nothing but the environment that a test gives them. */
+/** Runs Holdfast commands as processes, with only the environment that a test gives them. */
 import { spawn } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,22 +7,22 @@ import { program } from '../support/programs.ts';
 
 export interface Verb extends AsyncDisposable {
   readonly pid: number;
-  /** What it has written so far, to either output. */
+  /** Returns its stdout and stderr so far. */
   output(): string;
   kill(signal: NodeJS.Signals): void;
-  /** Resolves when it and all that write to its output have ended; the code is null for a signal. */
+  /** Resolves when it and every process that shares its output have exited. The code is null after a signal. */
   readonly ended: Promise<{ readonly code: number | null; readonly stdout: string; readonly stderr: string }>;
 }
 
 const { PATH = '', TMPDIR = tmpdir(), NODE_COMPILE_CACHE = '' } = process.env;
 
-/** From its sources, so that a module that is loaded before can change it. */
+/** Runs from the sources, so that a preloaded module can patch them. */
 const sources = fileURLToPath(new URL('../../bin/holdfast.js', import.meta.url));
 
 interface StartedHow {
   /** A module that is loaded first. */
   readonly variant?: string | undefined;
-  /** A command that becomes it, in another network. */
+  /** A command prefix that runs it in another network namespace. */
   readonly enter?: readonly string[] | undefined;
 }
 
@@ -66,10 +66,10 @@ export function startVerb(
   };
 }
 
-/** How long a server may take to start, recover or end on a busy machine, in ms. */
+/** How long a server may take to start, recover or stop on a busy machine, in ms. */
 const conditionTimeoutMs = 120_000;
 
-/** Waits for a condition; `what` is said when it does not come true. */
+/** Waits for a condition. `what` describes it in the timeout error. */
 export async function until(what: () => string, isSo: () => Promise<boolean> | boolean): Promise<void> {
   const giveUp = AbortSignal.timeout(conditionTimeoutMs);
   while (!(await isSo())) {

@@ -1,4 +1,4 @@
-/** What can happen to the volume of a real member, or to the lease. */
+/** Injects faults into a real member's volume, or into the lease. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';

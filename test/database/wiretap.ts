@@ -1,4 +1,4 @@
-/** A network between servers that keeps all that passes. */
+/** A proxy between servers that records all traffic. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
@@ -6,7 +6,7 @@ export class Wiretap implements Disposable {
   readonly #heard: Buffer[] = [];
   readonly #ends: (() => void)[] = [];
 
-  /** @returns a port at which the server at `port` is reached, and heard */
+  /** @returns a port that reaches the server at `port` through the recorder */
   async reach(port: number): Promise<number> {
     const server = createServer((near) => {
       const far = connect({ host: '127.0.0.1', port });
@@ -23,7 +23,7 @@ export class Wiretap implements Disposable {
     return Buffer.concat(this.#heard).includes(text);
   }
 
-  /** What has passed until now. */
+  /** Discards the traffic recorded so far. */
   forget(): void {
     this.#heard.length = 0;
   }

@@ -1,4 +1,4 @@
-/** Clients that write to whoever is the primary, and remember outside the database what they were told of each row. */
+/** Clients that write to the current primary, and record each row's outcome outside the database. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection } from 'mysql2/promise';
 import { connectionOptions } from '../../src/database/connection-url.ts';
@@ -6,7 +6,7 @@ import { errorNumber } from '../../src/database/server-error.ts';
 import type { Lease } from '../../src/database/replication/lease.ts';
 import type { ReplicatedDatabase } from './replicated.ts';
 
-/** `refused`: it was certainly not written. */
+/** `refused` means that the row was certainly not written. */
 type Told = 'acknowledged' | 'refused' | 'unknown';
 
 export interface Write {
@@ -14,11 +14,11 @@ export interface Write {
   readonly server: string;
   readonly epoch: number;
   readonly told: Told;
-  /** When the answer came; ms of the monotonic clock. */
+  /** When the response arrived, in ms of the monotonic clock. */
   readonly at: number;
 }
 
-/** The server is read-only, or has no such right. */
+/** The errors of a read-only server. */
 const REFUSALS = new Set([1290, 1836]);
 const PAUSE = 8;
 const LOOK = 10;
@@ -26,16 +26,16 @@ const LOOK = 10;
 export class Writers implements AsyncDisposable {
   readonly writes: Write[] = [];
   readonly #database: ReplicatedDatabase;
-  /** Between two writes of one client; ms. */
+  /** The pause between one client's writes, in ms. */
   readonly #pause: number;
   readonly #over = new AbortController();
   readonly #all: Promise<unknown>;
-  /** Each with what ends the wait for its answer. */
+  /** Each connection with the function that cancels its pending query. */
   readonly #connections = new Map<Connection, () => void>();
   #lease: Lease | undefined;
   #ids = 0;
 
-  /** The table `written (id BIGINT PRIMARY KEY)` has to be there. */
+  /** The table `written (id BIGINT PRIMARY KEY)` must exist. */
   constructor(database: ReplicatedDatabase, count: number, { pause = PAUSE } = {}) {
     this.#database = database;
     this.#pause = pause;
@@ -46,7 +46,7 @@ export class Writers implements AsyncDisposable {
     return this.writes.filter(({ told }) => told === 'acknowledged').length;
   }
 
-  /** Resolves with how long it took until a write that began after this call was acknowledged; ms. */
+  /** Resolves with the ms until a write that began after this call was acknowledged. */
   async goOn(): Promise<number> {
     const since = performance.now();
     const before = this.#ids;
@@ -57,14 +57,20 @@ export class Writers implements AsyncDisposable {
     return performance.now() - since;
   }
 
-  /** Resolves when writes have been acknowledged over so many ms: for what must not happen within a time-out of the agents. */
+  /**
+   * Resolves when writes have been acknowledged over `span` ms. Use it to show that nothing happens within an agent
+   * timeout.
+   */
   async goOnFor(span: number): Promise<void> {
     const since = performance.now();
     while (performance.now() - since < span) await this.goOn();
     await this.goOn();
   }
 
-  /** The longest time without an acknowledgement from now on, within `during` ms, and until they go on. */
+  /**
+   * Returns the longest gap between acknowledgements during the next `during` ms, including a gap that extends beyond
+   * them.
+   */
   async longestPause(during: number): Promise<number> {
     const since = performance.now();
     await delay(during);

@@ -1,4 +1,4 @@
-/** What one account has applied is the same to another; what that one may not see is said, and taken for no difference. */
+/** Another account sees the same applied migrations. What it may not see is reported, and not treated as drift. */
 
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
@@ -31,7 +31,7 @@ CREATE EVENT e ON SCHEDULE EVERY 1 DAY DO DELETE FROM t;`;
 const applied = setOf({ 'V1__all.sql': objects });
 const set = setOf({ 'V1__all.sql': objects, 'V2__more.sql': 'ALTER TABLE t ADD COLUMN m INT;' });
 
-/** URL of a new account with these rights. */
+/** Returns the URL of a new account with these privileges. */
 async function accountWith({ admin }: TestDatabase, ...rights: string[]): Promise<string> {
   await admin.query("CREATE OR REPLACE USER second IDENTIFIED BY 'secret'");
   for (const right of rights) await admin.query(`GRANT ${right} TO second`);
@@ -43,7 +43,7 @@ const shadow = (): { temporary: string; searchPath: string } => ({
   searchPath: process.env['PATH'] ?? '',
 });
 
-test('a second account that may see everything goes on where the first has stopped', () =>
+test('a second account that may see everything resumes where the first stopped', () =>
   withDatabase(server, async (database) => {
     await database.run(applied);
     const url = await accountWith(database, 'ALL ON app.*', 'SELECT ON mysql.proc');
@@ -65,7 +65,7 @@ test('a second account that may see everything goes on where the first has stopp
     assert.deepEqual((await verifySchema({ ...asked, set, url: database.url })).drift, []);
   }));
 
-test('an account that may not see the bodies of routines is told which right it lacks', () =>
+test('an account that may not see the bodies of routines is told which privilege it lacks', () =>
   withDatabase(server, async (database) => {
     await database.run(applied);
     const url = await accountWith(database, 'ALL ON app.*');

@@ -1,6 +1,6 @@
-/** Several at once, of which one that fails ends the others: so a test that has failed waits for nobody. */
+/** Runs tasks in parallel and aborts all when one fails, so that a failed test does not hang. */
 
-/** Starts `count` of `work`. Rejects with the first failure, when all have ended. */
+/** Starts `work` `count` times. It rejects with the first failure once all have finished. */
 export async function allOrNone<Result>(
   count: number,
   work: (signal: AbortSignal, index: number) => Promise<Result>,

@@ -1,6 +1,6 @@
 /**
- * Migrators, and servers, that are killed in and between the chunks of a backfill. HOLDFAST_BACKFILL_KILLS says how
- * often in all, HOLDFAST_SEED at which random moments.
+ * Kills migrators and servers during and between the chunks of a backfill. HOLDFAST_BACKFILL_KILLS sets the total
+ * count, and HOLDFAST_SEED the random moments.
  */
 
 import assert from 'node:assert/strict';

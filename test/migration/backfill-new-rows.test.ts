@@ -1,4 +1,4 @@
-/** Rows that the application adds while a backfill walks along its table: which of them it meets, and that it ends. */
+/** Tests which rows a backfill processes when the application inserts meanwhile, and that it terminates. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -45,7 +45,7 @@ const numbers = 'SELECT n, COUNT(*) FROM t GROUP BY n';
 
 test('a row that is being added between two chunks is waited for', () =>
   withApplication(async ({ run, admin, rows }, application) => {
-    // Keeps the second chunk from being done until the row is there.
+    // This blocks the second chunk until the row exists.
     await admin.query('START TRANSACTION');
     await admin.query('SELECT id FROM t WHERE id = 15 FOR UPDATE');
     let adding: Promise<unknown> | undefined;
@@ -78,7 +78,7 @@ test('a row that is being added at the end is waited for', () =>
     assert.deepEqual(await rows(numbers), allOnce);
   }));
 
-test('it ends although the application never stops adding rows, and has changed all up to one of them', () =>
+test('it finishes although the application never stops inserting, and has changed all rows up to some point', () =>
   withApplication(async ({ run, rows }, application) => {
     const end = new AbortController();
     const add = async (): Promise<void> => {
@@ -101,7 +101,7 @@ test('it ends although the application never stops adding rows, and has changed 
     );
   }));
 
-test('with triggers made before it nothing is missed, whatever keys the version before adds', () =>
+test('with triggers created first nothing is missed, whatever keys the previous version inserts', () =>
   withDatabase(server, async ({ run, rows, serviceUrl }) => {
     const before = {
       'V1__members.sql': `CREATE TABLE members (id BIGINT PRIMARY KEY, mail VARCHAR(200) NOT NULL);
@@ -141,7 +141,7 @@ UPDATE members SET mail_key = LOWER(mail) WHERE id BETWEEN @chunk_first AND @chu
     assert.equal(Number(missed), 0);
   }));
 
-/** The application may always be chosen to give way. */
+/** The application may always be chosen as the deadlock victim. */
 function requireDeadlock(error: unknown): void {
   assert.equal((error as { errno?: unknown }).errno, 1213);
 }

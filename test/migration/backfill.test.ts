@@ -1,4 +1,4 @@
-/** Backfills in chunks: what they do to rows, what is refused, and how far they say they are. */
+/** Tests backfills: their effect on rows, what is refused, and the progress that they report. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -23,7 +23,7 @@ const table = 'CREATE TABLE t (id BIGINT PRIMARY KEY, n INT NOT NULL DEFAULT 0)'
 const rows = (number: number): string =>
   `INSERT INTO t (id) SELECT CAST(seq * seq AS SIGNED) - 50 FROM seq_1_to_${number}`;
 
-test('every row is changed once, chunk by chunk, and the files behind it follow', () =>
+test('every row is changed once, chunk by chunk, and the later files follow', () =>
   withDatabase(server, async ({ run, rows: select }) => {
     const chunks: MigrationProgress[] = [];
     const set = setOf({
@@ -49,7 +49,7 @@ INSERT INTO seen SELECT @chunk_first, @chunk_last;`,
     }
   }));
 
-test('it walks along numbers of every size, texts, dates and binary keys', async () => {
+test('a backfill works with numeric keys of every size, strings, dates and binary keys', async () => {
   const keys = {
     'BIGINT UNSIGNED': '18446744073709551615 - seq',
     'DECIMAL(30, 10)': '12345678901234567890.0000000001 + seq / 3',
@@ -75,7 +75,7 @@ DELETE FROM t WHERE k BETWEEN @chunk_first AND @chunk_last AND n = 0;`,
   }
 });
 
-test('rows that the application adds and takes away meanwhile are changed once at most', () =>
+test('rows that the application inserts and deletes meanwhile are changed at most once', () =>
   withDatabase(server, async ({ run, admin, rows: select, serviceUrl }) => {
     await admin.query(table);
     await admin.query('INSERT INTO t (id) SELECT seq * 10 FROM seq_1_to_2000');
@@ -106,7 +106,7 @@ test('rows that the application adds and takes away meanwhile are changed once a
     assert.ok(Number(met) > Number(left));
   }));
 
-/** The application of a database may always be chosen to give way. */
+/** The application may always be chosen as the deadlock victim. */
 function deadlocked(error: unknown): [{ affectedRows: number }] {
   assert.equal((error as { errno?: unknown }).errno, 1213);
   return [{ affectedRows: 0 }];
@@ -192,7 +192,7 @@ for (const [name, before, mark, statement, why] of refused) {
     }));
 }
 
-/** A backfill that has done 100 of 300 rows and stands still, since the next one has a value that it can't take. */
+/** Creates a backfill that has failed after 100 of 300 rows, because the next row has a value that it rejects. */
 async function stopped({ run, admin }: TestDatabase): Promise<Readonly<Record<string, string>>> {
   await admin.query('CREATE TABLE t (id INT PRIMARY KEY, n TINYINT NOT NULL DEFAULT 0)');
   await admin.query('INSERT INTO t SELECT seq, IF(seq = 150, 127, 0) FROM seq_1_to_300');
@@ -201,7 +201,7 @@ async function stopped({ run, admin }: TestDatabase): Promise<Readonly<Record<st
   return files;
 }
 
-test('one that fails says how far it is, and goes on from there', () =>
+test('a failed backfill reports its progress, and resumes from there', () =>
   withDatabase(server, async (database) => {
     const { run, admin, rows: select, url } = database;
     const files = await stopped(database);
@@ -215,7 +215,7 @@ test('one that fails says how far it is, and goes on from there', () =>
     assert.deepEqual(await select('SELECT n, COUNT(*) FROM t GROUP BY n'), [[1, 300]]);
   }));
 
-test('one that has begun is not edited, unless it may begin anew', () =>
+test('a backfill that has started cannot be edited, unless it is repeatable', () =>
   withDatabase(server, async (database) => {
     const { run, rows: select } = database;
     await stopped(database);
@@ -230,7 +230,7 @@ test('one that has begun is not edited, unless it may begin anew', () =>
     assert.deepEqual(await select('SELECT n, COUNT(*) FROM t GROUP BY n'), [[5, 300]]);
   }));
 
-test('one that is stopped in the middle goes on when it is run again', () =>
+test('a backfill that is stopped midway resumes when it is run again', () =>
   withDatabase(server, async ({ run, admin, rows: select }) => {
     await admin.query(table);
     await admin.query(rows(300));
@@ -246,7 +246,7 @@ test('one that is stopped in the middle goes on when it is run again', () =>
     assert.deepEqual(await select('SELECT n, COUNT(*) FROM t GROUP BY n'), [[1, 300]]);
   }));
 
-test('it gives way to a lock of the application, and goes on when that is gone', () =>
+test("a backfill yields to the application's lock, and continues when that is released", () =>
   withDatabase(server, async ({ run, admin, rows: select }) => {
     await admin.query(table);
     await admin.query(rows(300));

@@ -1,17 +1,15 @@
 /**
- * The control: a migrator as many are, which writes down what it has done after it has done it. It is here to
- * show that the checks of the kills would notice.
+ * A control: a typical migrator that records each statement only after running it. It shows that the kill tests would
+ * catch that.
  */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import type { MigrationSet } from '../../src/migration/migration-set.ts';
 
-/** Thrown where a kill ends it. */
+/** Thrown to simulate a kill. */
 export class Killed extends Error {}
 
-/**
- * Applies `set` over `connection`; `mayGoOn` is asked after every step, and ends it by false as a kill does.
- */
+/** Applies `set` over `connection`. `mayGoOn` is called after every step, and false simulates a kill. */
 export async function migrateCarelessly(
   connection: Connection,
   set: MigrationSet,

@@ -1,4 +1,4 @@
-/** The writes of the journal that go to the server together: how many round trips they are, and that one which is lost ends them. */
+/** Tests the journal's combined writes: their round trips, and that a write which misses its row stops the rest. */
 
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, test } from 'node:test';
@@ -31,7 +31,7 @@ async function rows(sql: string): Promise<unknown[][]> {
   return found;
 }
 
-/** How often `work` asks the server over the connection, by the server's count. */
+/** Returns the number of queries that `work` sends over the connection, by the server's count. */
 async function questions(work: () => Promise<void>): Promise<number> {
   const count = async (): Promise<number> =>
     Number((await rows("SHOW SESSION STATUS LIKE 'Questions'"))[0]?.[1]);
@@ -44,7 +44,7 @@ function insert(id: number, text: string): { sql: string; values: (string | numb
   return { sql: 'INSERT INTO `app`.`t` VALUES (?, ?)', values: [id, text] };
 }
 
-test('a write that changes no row where it has to ends those behind it, and the transaction', async () => {
+test('a write that misses its row stops the later writes and ends the transaction', async () => {
   const lost = { sql: 'DELETE FROM `app`.`t` WHERE id = ?', values: [7], otherwise: () => new Error('lost') };
   await assert.rejects(writeAtOnce(connection, [begin, insert(1, 'a'), lost, insert(2, 'b'), commit]), {
     message: 'lost',
@@ -53,7 +53,7 @@ test('a write that changes no row where it has to ends those behind it, and the 
   assert.deepEqual(await rows('SELECT * FROM app.t'), []);
 });
 
-test('a write that fails ends those behind it, and the transaction stays open', async () => {
+test('a write that fails stops the later writes, and the transaction stays open', async () => {
   const writes = [begin, insert(1, 'a'), insert(1, 'b'), commit];
   await assert.rejects(writeAtOnce(connection, writes), { errno: 1062 });
   assert.deepEqual(await rows('SELECT @@in_transaction'), [[1]]);
@@ -66,7 +66,7 @@ test('what is written does not depend on what a migration sets', async () => {
   const modes = ['', 'ORACLE', 'ANSI_QUOTES,NO_BACKSLASH_ESCAPES,IGNORE_SPACE', 'TRADITIONAL'];
   for (const [id, mode] of modes.entries()) {
     await connection.query('SET SESSION sql_mode = ?', [mode]);
-    // A comment of its own: it is prepared anew, under this mode.
+    // A unique comment makes the server prepare the statement again under this mode.
     const write = { ...insert(id, text), sql: `/* ${id} */ ${insert(id, text).sql}` };
     await writeAtOnce(connection, [begin, write, commit]);
     await writeAtOnce(connection, [begin, insert(id + modes.length, text), commit]);
@@ -106,7 +106,7 @@ async function stage(): Promise<Stage> {
   return { journal, lease, data: { file, statement: data }, change: { file, statement: change } };
 }
 
-test('the journal costs a schema change one round trip, and a change of data three', async () => {
+test('the journal costs a schema change one round trip, and DML three', async () => {
   const { journal, lease, data, change } = await stage();
   const known = { before: 'a', after: 'b', isSingle: true };
   const ofChange = await questions(() => journal.openChange(change, known, lease));
@@ -124,12 +124,12 @@ test('the journal costs a schema change one round trip, and a change of data thr
   ]);
 });
 
-test('whoever has lost the lease leaves nothing of a statement that changes data', async () => {
+test('a migrator that has lost the lease leaves nothing of a DML statement', async () => {
   const { journal, lease, data } = await stage();
   await journal.starting(data, { before: 'a', after: 'a', isSingle: false }, lease);
   await journal.beginning(data, lease);
   await connection.query(data.statement.sql);
-  // Inside the transaction: another connection would wait for it.
+  // This runs inside the transaction, because another connection would be blocked by it.
   await connection.query('UPDATE app.holdfast_migration SET epoch = epoch + 1');
   await assert.rejects(journal.finish(data, lease), LeaseLost);
   assert.deepEqual(await rows('SELECT @@in_transaction'), [[0]]);
@@ -137,7 +137,7 @@ test('whoever has lost the lease leaves nothing of a statement that changes data
   assert.deepEqual(await rows('SELECT state, began FROM app.holdfast_migration'), [['running', 0]]);
 });
 
-/** The rows of statements, as another connection sees them. */
+/** Returns the journal rows that another connection sees. */
 async function committedRows(): Promise<unknown> {
   const other = await createConnection(connectionOptions(server.url()));
   const sql = 'SELECT statement, state, began FROM app.holdfast_migration ORDER BY 1';
@@ -149,7 +149,7 @@ async function committedRows(): Promise<unknown> {
 const insertion = 'INSERT INTO app.t (id) VALUES (1)';
 const dataOnly = { before: 'b', after: 'b', isSingle: false };
 
-test('a change of data with its row costs two round trips, and is committed with the news of the change before it', async () => {
+test('DML with its row costs two round trips, and also commits the record of the previous change', async () => {
   const { journal, lease, data, change } = await stage();
   await journal.openChange(change, { before: 'a', after: 'b', isSingle: true }, lease);
   await connection.query(change.statement.sql);
@@ -165,12 +165,12 @@ test('a change of data with its row costs two round trips, and is committed with
   ]);
 });
 
-test('whoever has lost the lease leaves nothing of a change of data with its row', async () => {
+test('a migrator that has lost the lease leaves nothing of DML with its row', async () => {
   const { journal, lease, data } = await stage();
   await journal.openData(data, dataOnly, lease);
   await connection.query(insertion);
   const other = await createConnection(connectionOptions(server.url()));
-  // The lease is not held by the transaction: another takes it without waiting.
+  // The transaction does not lock the lease, so another migrator takes it without waiting.
   await other.query('UPDATE app.holdfast_migration_lease SET epoch = epoch + 1');
   await other.end();
   await assert.rejects(journal.finish(data, lease), LeaseLost);
@@ -179,7 +179,7 @@ test('whoever has lost the lease leaves nothing of a change of data with its row
   assert.deepEqual(await committedRows(), []);
 });
 
-test('the control: a change of data whose end does not ask for the lease is committed by whoever has lost it', async () => {
+test('control: DML that does not check the lease at its end is committed by a migrator that has lost it', async () => {
   const { journal, lease, data } = await stage();
   await journal.openData(data, dataOnly, lease);
   await connection.query(insertion);
@@ -191,7 +191,7 @@ test('the control: a change of data whose end does not ask for the lease is comm
   assert.notDeepEqual(await rows('SELECT * FROM app.t'), []);
 });
 
-test('a failed change of data with its row leaves a row that says so, and the news of the change before it', async () => {
+test('failed DML with its row leaves a failed row, and the record of the previous change', async () => {
   const { journal, lease, data, change } = await stage();
   await journal.openChange(change, { before: 'a', after: 'b', isSingle: true }, lease);
   await connection.query(change.statement.sql);
@@ -205,7 +205,7 @@ test('a failed change of data with its row leaves a row that says so, and the ne
   ]);
 });
 
-test('whoever has lost the lease begins no schema change', async () => {
+test('a migrator that has lost the lease begins no schema change', async () => {
   const { journal, lease, change } = await stage();
   await connection.query('UPDATE app.holdfast_migration_lease SET epoch = epoch + 1');
   await assert.rejects(journal.openChange(change, { before: 'a', isSingle: true }, lease), LeaseLost);

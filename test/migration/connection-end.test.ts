@@ -1,4 +1,4 @@
-/** What ends with a connection: a file that was interrupted goes on as if it had not been, or says why it can't. */
+/** Tests lost session state: an interrupted file either resumes as if nothing had happened, or says why it cannot. */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -56,7 +56,7 @@ test('a temporary table ends with its file, for the shadow as well', () =>
     assert.deepEqual(await rows('SELECT COUNT(*) FROM log'), [[0]]);
   }));
 
-test('a role that a file takes is taken again, and ends with the file', () =>
+test('a role that a file sets is restored on resume, and ends with the file', () =>
   withDatabase(server, async ({ run, rows, admin }) => {
     await admin.query('CREATE DATABASE IF NOT EXISTS other');
     await admin.query('CREATE OR REPLACE TABLE other.t (id INT)');
@@ -74,7 +74,7 @@ test('a role that a file takes is taken again, and ends with the file', () =>
     assert.deepEqual(await rows('SELECT name FROM role'), [[null]]);
   }));
 
-test('what a statement has left in a table without transactions of another database is never added again', () =>
+test("rows that a statement left in another database's non-transactional table are never inserted again", () =>
   withDatabase(server, async ({ run, rows, admin }) => {
     await admin.query('CREATE DATABASE IF NOT EXISTS other');
     await admin.query('CREATE OR REPLACE TABLE other.log (id INT, line INT UNIQUE) ENGINE=Aria');
@@ -99,7 +99,7 @@ test('what a statement has left in a table without transactions of another datab
     }
   }));
 
-test('a dump that failed in the middle goes on when it is mended', () =>
+test('a dump that failed midway resumes once it is fixed', () =>
   withDatabase(server, async ({ run, rows, admin }) => {
     await admin.query("CREATE TABLE t (id INT PRIMARY KEY, at TIMESTAMP, name TEXT DEFAULT 'é')");
     await admin.query("INSERT INTO t VALUES (1, '2024-01-02 03:04:05', 'ü')");
@@ -114,7 +114,7 @@ test('a dump that failed in the middle goes on when it is mended', () =>
     assert.deepEqual(await rows('SELECT COUNT(*) FROM u'), [[0]]);
   }));
 
-/** As a user makes it, but for the locks, which a migration has not. */
+/** Dumps the database as a user would, but without LOCK TABLES, which a migration must not contain. */
 async function dumpOf(database: string): Promise<string> {
   const { hostname, port, username, password } = new URL(server.url());
   const account = [`--host=${hostname}`, `--port=${port}`, `--user=${username}`, `--password=${password}`];

@@ -1,4 +1,4 @@
-/** Whether the checks of the kills can fail at all: a migrator that writes its journal too late is caught. */
+/** A control for the kill tests: they must catch a migrator that writes its journal too late. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -19,7 +19,7 @@ before(async () => {
 });
 after(() => server.close());
 
-/** Runs it on a connection of its own, which a kill ends too. */
+/** Runs it on its own connection, which a kill closes too. */
 async function run({ url }: TestDatabase, mayGoOn: () => boolean): Promise<void> {
   const connection = await createConnection(connectionOptions(url));
   try {
@@ -29,7 +29,10 @@ async function run({ url }: TestDatabase, mayGoOn: () => boolean): Promise<void>
   }
 }
 
-/** Kills it once at a random step, lets another go on, and checks. @returns whether something is found wrong */
+/**
+ * Kills it at a random step, lets another run resume, and checks the result.
+ * @returns whether the check found a problem
+ */
 async function isCaught(): Promise<boolean> {
   let caught = false;
   await withDatabase(server, async (database) => {
@@ -49,7 +52,7 @@ async function isWrong(database: TestDatabase): Promise<boolean> {
     await requireAppliedOnce(database.rows);
     return false;
   } catch {
-    // A statement that can't run twice is refused by the server, one that can is found by its result.
+    // The server rejects a statement that cannot run twice. One that can is caught by its result.
     return true;
   }
 }

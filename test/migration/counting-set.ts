@@ -1,8 +1,8 @@
-/** Migrations that show whether each statement was applied exactly once, and randomness for killing them. */
+/** Migrations that show whether each statement was applied exactly once, and a random generator for killing them. */
 
 import assert from 'node:assert/strict';
 
-/** Counts up whatever would be wrong if it were applied twice or left out. */
+/** These files count everything, so that a repeated or skipped statement gives a wrong result. */
 export const countingFiles = {
   'V1__start.sql': `CREATE TABLE n (id INT PRIMARY KEY, n INT NOT NULL, pad CHAR(200) NOT NULL DEFAULT '');
 INSERT INTO n (id, n) SELECT seq, 0 FROM seq_1_to_4000;
@@ -24,7 +24,9 @@ ALTER TABLE m ADD INDEX (n), ALGORITHM = COPY;`,
 };
 export const countingStatements = 17;
 
-/** The same, with a backfill, a statement that leaves no trace, things that end with their connection and a repeatable file. */
+/**
+ * The same files plus a backfill, a statement that leaves no trace in the schema, session state and a repeatable file.
+ */
 export const mixedFiles = {
   ...countingFiles,
   'V4__to_fill.sql': `CREATE TABLE f (id INT PRIMARY KEY, n INT NOT NULL DEFAULT 0);
@@ -73,7 +75,7 @@ export async function requireAppliedOnce(rows: Rows, statements = countingStatem
   assert.deepEqual(await rows(count), [[statements]]);
 }
 
-/** A small generator of numbers from 0 to 1, the same ones for the same seed (mulberry32). */
+/** A small seeded generator of numbers from 0 to 1 (mulberry32). */
 export function generator(seed: number): () => number {
   let state = seed;
   return () => {

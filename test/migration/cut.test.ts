@@ -1,6 +1,6 @@
 /**
- * Connections that are cut while a migrator works: at random moments, and at COMMIT, where nobody can tell from
- * the error whether it has happened. HOLDFAST_CONNECTION_CUTS says how often, HOLDFAST_SEED at which random moments.
+ * Cuts a migrator's connections at random moments, and at COMMIT, where the error does not show whether it succeeded.
+ * HOLDFAST_CONNECTION_CUTS sets the count, and HOLDFAST_SEED the random moments.
  */
 
 import assert from 'node:assert/strict';
@@ -28,7 +28,10 @@ after(async () => {
   await server.close();
 });
 
-/** A run through the proxy. @returns whether it was cut off */
+/**
+ * Runs the migrations through the proxy.
+ * @returns whether the run was cut off
+ */
 async function cutRun({ run }: TestDatabase): Promise<boolean> {
   try {
     await run(set, { url: proxy.through(server.urlOf(testAccounts.migrator)) });
@@ -48,7 +51,10 @@ test(`every statement is applied once although connections are cut at random mom
   for (let left = cuts; left > 0; tellCount('cuts', cuts - left, cuts)) left -= await cutUntilDone(left);
 });
 
-/** Cuts runs of one history until it is through, or `most` times. @returns how many were cut off */
+/**
+ * Cuts runs of one history until it completes, or at most `most` times.
+ * @returns how many runs were cut off
+ */
 async function cutUntilDone(most: number): Promise<number> {
   let done = 0;
   await withDatabase(server, async (database) => {
@@ -64,7 +70,7 @@ async function cutUntilDone(most: number): Promise<number> {
 }
 
 for (const moment of ['before', 'after'] as const) {
-  test(`the same when the connection is cut just ${moment} the server hears a COMMIT`, async () => {
+  test(`the same when the connection is cut just ${moment} the server receives a COMMIT`, async () => {
     let seen = 0;
     for (let count = 1; count <= 40; count += 4 + Math.floor(random() * 8)) {
       await withDatabase(server, async (database) => {

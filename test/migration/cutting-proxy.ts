@@ -1,4 +1,4 @@
-/** A TCP proxy before a server that cuts connections: at any moment, or when a client says a certain query. */
+/** A TCP proxy that cuts connections on demand, or when a client sends a certain query. */
 
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
@@ -9,7 +9,10 @@ export interface CuttingProxy extends AsyncDisposable {
   through(url: string): string;
   /** Cuts every connection now. */
   cut(): void;
-  /** Cuts at the `count`-th time that a client says `sql`, before the server hears it or before its answer passes. */
+  /**
+   * Cuts when a client sends `sql` for the `count`-th time, either before the server receives it or before its response
+   * passes.
+   */
   cutAt(sql: string, count: number, moment: 'before' | 'after'): void;
 }
 
@@ -31,7 +34,7 @@ export async function startCuttingProxy(port: number): Promise<CuttingProxy> {
     let deaf = false;
     for (const socket of [client, upstream]) {
       sockets.add(socket);
-      // Cutting is what it is for.
+      // Errors are expected, since the proxy cuts connections on purpose.
       socket.on('error', () => undefined);
       socket.on('close', () => {
         sockets.delete(socket);

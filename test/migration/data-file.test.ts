@@ -1,7 +1,4 @@
-/**
- * A file with much data is applied whole, by a migrator that has little memory. HOLDFAST_DATA_MEGABYTES says how large
- * it is.
- */
+/** A migrator with little memory applies a large data file completely. HOLDFAST_DATA_MEGABYTES sets its size. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

@@ -1,6 +1,6 @@
 /**
- * A disk that is full in the middle of a statement: the run stops and says so, nothing of the statement is left, and when
- * there is room the next run goes on. The application's database has a small disk of its own.
+ * Fills the disk in the middle of a statement. The run must stop and say why, leave nothing of the statement, and
+ * resume once there is space. The application's database has its own small disk.
  */
 
 import assert from 'node:assert/strict';
@@ -19,7 +19,7 @@ const obstacle = diskObstacle();
 const skip = obstacle ?? false;
 const diskMegabytes = 24;
 const numberOfRows = 10_000;
-/** More than what the journal may need, less than another table with these rows. */
+/** This is more than the journal needs, and less than a second table with these rows. */
 const roomLeft = 1_048_576;
 
 let server: TestServer;
@@ -56,7 +56,7 @@ for (const [name, sql] of [
   ['a table that is rebuilt in place', wayOf('INPLACE').replace(' FIRST', ', FORCE')],
 ] as const) {
   test(
-    `${name} for which the disk has no room leaves all as it was, and is made when there is room`,
+    `${name} that does not fit on the disk changes nothing, and is applied once there is space`,
     { skip },
     () =>
       withFilledDatabase(server, async (database) => {
@@ -69,7 +69,7 @@ for (const [name, sql] of [
             error.message,
             /^V1__alter\.sql:2: .*the server has no room to write.*Free some space/,
           );
-          // Nobody tries it again by himself: each time the disk would be full for the application too.
+          // It must not be retried automatically, because each attempt would fill the disk for the application too.
           return !error.mayPass;
         });
         const { state, files } = await migrationStatus({ url, set });
@@ -90,7 +90,7 @@ for (const [name, sql] of [
 }
 
 test(
-  'rows for which the disk has no room are inserted once when there is room, also if the server does not survive it',
+  'rows that do not fit on the disk are inserted once when there is space, even if the server crashes',
   { skip },
   async () => {
     const set = setOf({

@@ -1,6 +1,6 @@
 /**
- * On Galera a schema change that is not instant stops the writes of all nodes: that is measured, foretold by
- * `migrate lint`, and refused by a run unless the file allows it.
+ * On Galera a schema change that is not instant blocks writes on all nodes. This test measures that, and checks that
+ * `migrate lint` predicts it and that a run refuses it unless the file allows it.
  */
 
 import assert from 'node:assert/strict';
@@ -44,7 +44,7 @@ after(async () => {
   await rm(temporary, { recursive: true, force: true });
 });
 
-/** The longest that a write to another table on the other node takes while `work` goes on, in ms. */
+/** Returns the longest duration, in ms, of a write to another table on the other node while `work` runs. */
 async function longestWrite(work: Promise<unknown>): Promise<number> {
   const over = new AbortController();
   const ended = work.finally(() => {
@@ -99,7 +99,7 @@ test('a rebuild on one node holds up writes to another table on the other node, 
   await first.query('ALTER TABLE big DROP INDEX name');
 });
 
-test('lint foretells it as an error, which the file may allow', async () => {
+test('lint predicts it as an error, which the file may allow', async () => {
   const lint = async (sql: string): Promise<string[]> => {
     const set = setOf({ 'V1__change.sql': sql });
     const { findings } = await lintMigrations({
@@ -130,7 +130,7 @@ for (const sql of ['ALTER TABLE big MODIFY n BIGINT NOT NULL;', 'CREATE INDEX by
   });
 }
 
-test('what is instant is done unasked', async () => {
+test('an instant change needs no directive', async () => {
   await run('ALTER TABLE big ADD COLUMN country INT;');
   assert.match((await definitions()).join(), /`country`[^]*`country`/);
   const [rows] = await first.query<RowDataPacket[]>('SELECT is_single FROM holdfast_migration');

@@ -1,7 +1,6 @@
 /**
- * Migrators on different nodes of a Galera cluster, where GET_LOCK of one node is none on the others: several at once
- * (HOLDFAST_GALERA_ROUNDS says how often), and one that is killed, or its node, or both (HOLDFAST_GALERA_KILLS),
- * HOLDFAST_SEED at which random moments.
+ * Runs migrators on different Galera nodes, which do not share GET_LOCK. Several run at once (HOLDFAST_GALERA_ROUNDS),
+ * and a migrator, its node or both are killed (HOLDFAST_GALERA_KILLS). HOLDFAST_SEED sets the random moments.
  */
 
 import assert from 'node:assert/strict';
@@ -59,7 +58,7 @@ async function empty(): Promise<void> {
   await admin.query('DROP DATABASE IF EXISTS app');
   await admin.query('CREATE DATABASE app');
   await admin.query('USE app');
-  // Waits until the other node has it: a connection that names a database waits for nothing.
+  // This waits until the other node has the database, which connecting to it would not do.
   await other.query('SHOW TABLES FROM app');
 }
 
@@ -77,8 +76,8 @@ function run(
   return runMigrations({ url, set, signal, progress, leaseLifeMs: 60_000 });
 }
 
-test(`of two to eight migrators on both nodes one is at work, and the others wait for it (${rounds} rounds)`, async () => {
-  // Without the names of those who had just gone.
+test(`of two to eight migrators on both nodes one runs, and the others wait for it (${rounds} rounds)`, async () => {
+  // This leaves out holders that had just finished.
   const waitedFor: string[] = [];
   for (let round = 0; round < rounds; round += 1) {
     await empty();
@@ -105,7 +104,7 @@ for (const { victim, share } of [
 ] as const) {
   const times = Math.ceil(kills * share);
   const what = victim.replace('the server', 'its node');
-  test(`a migrator on another node goes on where ${what} was killed (${times} times)`, async () => {
+  test(`a migrator on another node resumes where ${what} was killed (${times} times)`, async () => {
     for (let ended = 0; ended < times; tellCount(`${what} on Galera`, ended, times)) {
       await empty();
       ended += Number(await endRunOnFirst(victim));
@@ -118,7 +117,7 @@ for (const { victim, share } of [
   });
 }
 
-/** Ends the work of a migrator on the first node at a random moment. */
+/** Interrupts a migrator on the first node at a random moment. */
 function endRunOnFirst(victim: Victim): Promise<boolean> {
   const site = {
     url: cluster.urls[0] ?? '',

@@ -1,6 +1,6 @@
 /**
- * A plain Galera cluster of MariaDB servers on this machine's loopback. The first node has the accounts
- * of a test; the others copy it by rsync, as a node does that joins.
+ * A plain Galera cluster on this machine's loopback. The first node has the test accounts, and the others join by rsync
+ * SST.
  */
 
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -20,9 +20,11 @@ export interface GaleraCluster extends AsyncDisposable {
   readonly urls: readonly string[];
   /** The same for the administrator. */
   readonly adminUrls: readonly string[];
-  /** Ends a node by SIGKILL. Those that are left go on only if the last one is among them: it has the most weight. */
+  /**
+   * Kills a node with SIGKILL. The rest keep quorum only if they include the last node, which has the highest weight.
+   */
   kill(node: number): Promise<void>;
-  /** Starts a node that was killed, with a new copy of the data; synced when this resolves. */
+  /** Restarts a killed node with a full SST, and resolves when it is synced. */
   start(node: number): Promise<void>;
 }
 
@@ -81,8 +83,8 @@ export async function startGalera(count: number): Promise<GaleraCluster> {
 }
 
 /**
- * The first node gets the data of a plain server with a test's accounts, the others an empty folder, of
- * the user that rsync becomes when root runs it.
+ * The first node gets a plain server's data with the test accounts. The others get an empty folder, owned by the user
+ * that rsync switches to when it runs as root.
  */
 async function makeData(folder: string, count: number): Promise<void> {
   await chmod(folder, 0o755);
@@ -161,7 +163,7 @@ function startNode(args: readonly string[]): ChildProcess {
   return spawn('setpriv', ['--pdeathsig', 'KILL', program, ...args], { stdio: 'ignore' });
 }
 
-/** Waits until the node works in a cluster of `size`. */
+/** Waits until the node is synced in a cluster of `size`. */
 async function synced(url: string, { size, log }: { size: number; log: string }): Promise<void> {
   const giveUp = AbortSignal.timeout(startTimeoutMs);
   for (;;) {

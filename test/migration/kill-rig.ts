@@ -1,6 +1,6 @@
 /**
- * A migrator as a process of its own, whose work is ended at a moment: by SIGKILL for it, for its server or for both, or
- * by cutting its connections. One that is left alive has to end by itself and to say truly what has happened.
+ * Runs a migrator as a process and interrupts it, by killing it, its server or both, or by cutting its connections. A
+ * migrator that survives must exit by itself and report accurately what happened.
  */
 
 import assert from 'node:assert/strict';
@@ -16,29 +16,32 @@ import { tellCount } from './counts.ts';
 
 export type Victim = 'the migrator' | 'the server' | 'the migrator and the server' | 'the connection';
 
-/** Where a migrator works, and how what it works with is ended. */
+/** Where a migrator runs, and how to kill what it depends on. */
 export interface KillSite {
-  /** Of the database, for the migrator. */
+  /** The migrator's database URL. */
   readonly url: string;
-  /** Of migrator.ts. */
+  /** The arguments for migrator.ts. */
   readonly args: readonly string[];
   readonly killServer: () => Promise<void>;
-  /** To be called after `killServer`, when the migrator has ended. */
+  /** Call it after `killServer`, once the migrator has exited. */
   readonly startServer: () => Promise<void>;
   readonly cut: () => void;
 }
 
-/** When it is ended. */
+/** When to interrupt the migrator. */
 export interface Moment {
   /** Which of the migrator's lines are counted. */
   readonly isCounted: (line: string) => boolean;
-  /** How many of them have to come. */
+  /** How many of those lines to wait for. */
   readonly lines: number;
-  /** How long after them, in ms. */
+  /** The delay after them, in ms. */
   readonly laterMs: number;
 }
 
-/** Starts a migrator and ends its work. @returns false when it was faster */
+/**
+ * Starts a migrator and interrupts it.
+ * @returns false if it finished first
+ */
 export async function endRun(site: KillSite, victim: Victim, moment: Moment): Promise<boolean> {
   const child = spawn(process.execPath, [join(import.meta.dirname, 'migrator.ts'), ...site.args], {
     env: { ...process.env, DATABASE_URL: site.url },
@@ -68,7 +71,7 @@ async function reach(output: Readable, { isCounted, lines }: Moment): Promise<vo
   }
 }
 
-/** All it may say is that it has lost its server, or that this takes no writes any more. */
+/** The only acceptable errors are a lost server and a server that has become read-only. */
 function requireExplained({ exitCode, signalCode }: ChildProcess, complaint: string): void {
   if (exitCode === 0 || signalCode === 'SIGKILL') return;
   assert.doesNotMatch(complaint, /a person is needed/);
@@ -78,16 +81,16 @@ function requireExplained({ exitCode, signalCode }: ChildProcess, complaint: str
   );
 }
 
-/** One database history after another, each brought to its end. */
+/** A series of database histories, each run to completion. */
 export interface Histories {
   readonly name: string;
-  /** How often runs are ended, in all of them. */
+  /** The total number of interruptions. */
   readonly times: number;
   /** Begins with an empty database. */
   readonly begin: () => Promise<void>;
-  /** @returns false when the history was at its end before */
+  /** @returns false if the history was already complete */
   readonly endRun: () => Promise<boolean>;
-  /** Does what is left to do, and checks the result. */
+  /** Completes the history and checks the result. */
   readonly finish: () => Promise<void>;
 }
 

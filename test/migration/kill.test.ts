@@ -1,7 +1,7 @@
 /**
- * Migrators and servers killed, and connections cut, at random moments: whatever is ended, the runs after it end by
- * themselves with every statement applied exactly once, to every row. HOLDFAST_KILLS says how often in all, HOLDFAST_SEED
- * at which random moments.
+ * Kills migrators and servers and cuts connections at random moments. The following runs must finish by themselves,
+ * with every statement applied exactly once to every row. HOLDFAST_KILLS sets the total count, and HOLDFAST_SEED the
+ * random moments.
  */
 
 import { mkdtemp } from 'node:fs/promises';
@@ -36,7 +36,7 @@ after(async () => {
   await remove([folder, temporary]);
 });
 
-/** One in eight finds out anew what the statements do, so that some are killed beside their shadow. */
+/** One run in eight has no cached dry run, so that some are killed while their shadow is running. */
 function site(): KillSite {
   const cache = random() < 1 / 8 ? [] : [join(temporary, 'cache')];
   return {
@@ -50,7 +50,7 @@ function site(): KillSite {
   };
 }
 
-/** Ends what is left to do and looks at the result. */
+/** Completes the run and checks the result. */
 async function requireOnce({ run, rows }: TestDatabase): Promise<void> {
   await run(await readMigrations(folder));
   await requireMixedOnce(rows);

@@ -67,7 +67,7 @@ CREATE TABLE way SELECT @way AS way;`,
     assert.deepEqual(await rows('SELECT way FROM way'), [['DEFAULT']]);
   }));
 
-test('a large table is known by the name that an earlier statement gave it, and behind SET STATEMENT', () =>
+test('a large table is recognized under the name that an earlier statement gave it, and after SET STATEMENT', () =>
   withDatabase(server, async (database) => {
     await fill(database);
     const { run, rows } = database;
@@ -85,7 +85,7 @@ test('a large table is known by the name that an earlier statement gave it, and 
     }
   }));
 
-test('a change of many rows of a large table is not made without a word, unless the file allows it', () =>
+test('changing many rows of a large table gives a warning, unless the file allows it', () =>
   withDatabase(server, async (database) => {
     await fill(database);
     const set = setOf({
@@ -100,7 +100,7 @@ DELETE FROM large WHERE n > 0;`,
       if (event.kind === 'note') notes.push(event.text);
     };
     await database.run(set, { progress, largeBytes });
-    // There is another note, as the database has tables and no history.
+    // There is a second note, because the database has tables but no history.
     const told = notes.flatMap(
       (text) => /^\S+: .* about \d+ rows of large, 1 MB, .* backfill/.exec(text) ?? [],
     );

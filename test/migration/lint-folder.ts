@@ -1,4 +1,4 @@
-/** Where the tests of the lint make their shadows: each waits for its files many times. */
+/** The folder for the lint tests' shadows, which spend much of their time waiting for files. */
 
 import { mkdtemp, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 const memory = '/dev/shm';
 const enoughBytes = 2 ** 30;
 
-/** A new folder, in memory where there is room. */
+/** Returns a new folder, in memory if there is enough space. */
 export async function lintFolder(): Promise<string> {
   return mkdtemp(join((await hasRoom()) ? memory : tmpdir(), 'holdfast-lint-test-'));
 }

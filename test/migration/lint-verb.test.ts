@@ -1,4 +1,4 @@
-/** `migrate lint` from files to findings: with a live database, with files alone, and what files allow. */
+/** Tests `migrate lint` end to end: with a live database, with files alone, and with `allow` directives. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -62,7 +62,7 @@ ALTER TABLE members DROP COLUMN phone;`,
   assert.deepEqual(report.unchecked, []);
 });
 
-test('what a file allows with a reason is a warning that says it, and hides nothing that comes after it', async () => {
+test('an allowed finding is a warning with its reason, and hides no later finding', async () => {
   const report = await lintFiles({
     'V1__members.sql': members,
     'V2__drop.sql': `-- holdfast: allow breaks-statement the search is switched off today
@@ -76,7 +76,7 @@ ALTER TABLE members RENAME COLUMN id TO number;`,
   assert.equal(report.findings[0]?.allowed, 'the search is switched off today');
 });
 
-test('a contract file breaks nobody who is left', async () => {
+test('a contract migration breaks no version that is still running', async () => {
   const report = await lintFiles({
     'V1__members.sql': members,
     'V2__drop.sql': '-- holdfast: contract\nALTER TABLE members DROP COLUMN phone;',
@@ -93,7 +93,7 @@ UPDATE members SET phone = CONCAT('+', phone) WHERE id BETWEEN @chunk_first AND 
   assert.deepEqual(short(report), ['V2__fill.sql:2 error changes-result by name']);
 });
 
-test('an allowance of a rule that does not exist is an error that names the rules', async () => {
+test('an allow directive with an unknown rule is an error that lists the rules', async () => {
   await assert.rejects(
     lintFiles({ 'V1__members.sql': `-- holdfast: allow copys-table it is small\n${members}` }),
     /V1__members\.sql:2: there is no rule copys-table[^]*copies-table/,
@@ -109,7 +109,7 @@ test('a statement that fails ends the lint, and what comes after it is said to b
   assert.deepEqual(report.unchecked, ['what comes after the statement that fails']);
 });
 
-test('an INSERT whose made-up row collides is tried with another one, and what can not be tried is no success', async () => {
+test('an INSERT whose synthetic row collides is retried with another, and an untried statement is not a success', async () => {
   const folder = await mkdtemp(join(temporary, 'set-'));
   const files = {
     'V1__members.sql': `CREATE TABLE members (id INT PRIMARY KEY, mail VARCHAR(50) UNIQUE, name VARCHAR(50) UNIQUE);
@@ -156,12 +156,12 @@ async function killSleeping(folder: string): Promise<boolean> {
     process.kill(Number(await readFile(join(folder, shadow, 'pid'), 'utf8')), 'SIGKILL');
     return true;
   } catch {
-    // It does not listen yet.
+    // The shadow is not listening yet.
     return false;
   }
 }
 
-test('a shadow that ends in the middle is named, with what to do', async () => {
+test('a shadow that dies midway is reported, with what to do', async () => {
   const own = await mkdtemp(join(temporary, 'killed-'));
   const set = setOf({ 'V1__members.sql': members, 'V2__long.sql': 'DO SLEEP(600);' });
   const linting = lintMigrations({ set, shadow: { temporary: own, searchPath }, from: '1', signal });
@@ -173,7 +173,7 @@ test('a shadow that ends in the middle is named, with what to do', async () => {
   await killed;
 });
 
-test('a recording without a word on what is applied is an error', async () => {
+test('a recording without a live database or --from is an error', async () => {
   const set = setOf({ 'V1__members.sql': members });
   await assert.rejects(
     lintMigrations({ set, shadow: { temporary, searchPath }, recording, signal }),
@@ -206,7 +206,7 @@ test('a live database says what is pending and how large its tables are, and is 
     assert.deepEqual(await rows('SHOW CREATE TABLE members'), before);
   }));
 
-test('a large table is known whatever it is called by then, and when its definition stays', () =>
+test('a large table is recognized after a rename, and when its definition is unchanged', () =>
   withDatabase(server, async ({ url, run, admin }) => {
     await run(setOf({ 'V1__members.sql': members }));
     await admin.query("INSERT INTO members (name) SELECT REPEAT('x', 100) FROM seq_1_to_200000");
@@ -270,7 +270,7 @@ UPDATE people SET score = 2 WHERE id BETWEEN @chunk_first AND @chunk_last;`,
     ]);
   }));
 
-test('a view and a trigger that are left without what they refer to are found, those made anew are not', async () => {
+test('a view and a trigger with missing dependencies are found, and recreated ones are not', async () => {
   const report = await lintFiles({
     'V1__members.sql': `${members}
 CREATE TABLE log (entry VARCHAR(100));
@@ -296,7 +296,7 @@ ALTER TABLE members CHANGE name title VARCHAR(100) NOT NULL;`,
   );
 });
 
-test('a live schema that the files do not lead to is copied, and that is said', () =>
+test('a live schema that the files do not produce is copied, and that is reported', () =>
   withDatabase(server, async ({ url, run, admin }) => {
     await run(setOf({ 'V1__members.sql': members }));
     await admin.query('ALTER TABLE members ADD COLUMN by_hand INT');

@@ -1,4 +1,4 @@
-/** What `migrate lint` finds of the corpus of schema changes, on one shadow. */
+/** Runs `migrate lint` over the corpus of schema changes, on one shadow. */
 
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
@@ -20,7 +20,7 @@ import { lintFolder } from './lint-folder.ts';
 import { setOf } from './support.ts';
 
 const corpus = readCorpus();
-/** One in so many changes is tried, so that all of it takes a few seconds. */
+/** Only every n-th change is tried, so that the test takes a few seconds. */
 const STEP = inSoak(1, 8);
 const schema = atOnce(corpus.schema);
 const signal = new AbortController().signal;
@@ -29,7 +29,7 @@ let folder: string;
 let shadow: ShadowServer;
 let session: SessionSettings;
 let place: LintPlace;
-/** Of the schema and the queries that most changes have. */
+/** The baseline for the schema and queries that most changes share. */
 let usual: Baseline;
 const createDatabase = 'CREATE DATABASE app CHARACTER SET utf8mb4 COLLATE utf8mb4_general_ci';
 
@@ -52,7 +52,7 @@ after(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Makes the database anew. */
+/** Recreates the database. */
 async function prepare(more: string): Promise<void> {
   await place.application.query(`DROP DATABASE app; ${createDatabase}; USE app`);
   await place.migrator.query('USE app');
@@ -97,15 +97,15 @@ async function lint(change: CorpusChange): Promise<readonly Finding[]> {
   return (await lintSteps(place, stepsOf(change.migration, change.phase), baseline)).findings;
 }
 
-/** Of the queries that a change says to notice it, those that no finding names. */
+/** Returns the queries that a change is known to affect but that no finding names. */
 function unnamed(change: CorpusChange, findings: readonly Finding[]): string[] {
   const named = new Set(findings.flatMap(({ uses }) => uses.map(({ statement }) => statement)));
-  // What a sequence gives is never twice the same: the rule names the sequence.
+  // A sequence never returns the same value twice, so its rule names the sequence and not the queries.
   if (findings.some(({ rule }) => rule === 'restarts-sequence')) return [];
   return Object.keys(change.breaks ?? {}).filter((query) => !named.has(query));
 }
 
-test('every breaking change of the corpus is found with all that notice it, and no safe one is taken for one', async (context) => {
+test('every breaking change of the corpus is found with all affected queries, and no safe one is flagged', async (context) => {
   const missed: string[] = [];
   const alarms: string[] = [];
   const queries: string[] = [];

@@ -56,7 +56,7 @@ test('a bare folder is planned, applied and verified, and a drift is shown', asy
   );
 });
 
-test('a view that can not be read any more is told, though the files lead to it', async () => {
+test('an unreadable view is reported, even though the files produce it', async () => {
   const broken = await mkdtemp(join(folder, 'broken-'));
   const sql =
     'CREATE TABLE b (name INT);\nCREATE VIEW names AS SELECT name FROM b;\nALTER TABLE b CHANGE name title INT;';

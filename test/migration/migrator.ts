@@ -1,6 +1,6 @@
 /**
- * A migrator as a process of its own, to be killed: a line for each event on stdout, the URL in DATABASE_URL.
- * Arguments: the migrations; where shadows are made; where what they tell is kept, or nothing.
+ * A migrator process for kill tests. It prints one line per event and reads its URL from DATABASE_URL. Its arguments
+ * are the migrations folder, the folder for shadows, and optionally the dry-run cache.
  */
 
 import { needsPerson } from '../../src/migration/migration-failure.ts';

@@ -1,4 +1,4 @@
-/** Recording on a real server: what comes out, that the server is as before, and what lint makes of it. */
+/** Tests recording on a real server: the result, that the server is restored, and how lint uses the recording. */
 
 import assert from 'node:assert/strict';
 import { rm, stat, readFile, mkdtemp, writeFile } from 'node:fs/promises';
@@ -35,14 +35,14 @@ const members = `CREATE TABLE members (
   id BIGINT PRIMARY KEY AUTO_INCREMENT, name VARCHAR(100) NOT NULL UNIQUE, phone VARCHAR(30) NOT NULL DEFAULT '',
   state ENUM('open', 'closed') NOT NULL DEFAULT 'open', joined DATETIME NULL, note TEXT NULL);`;
 
-/** Records while `work` is done by a connection of the application that was there before. */
+/** Records while `work` runs on an application connection that was opened earlier. */
 async function recorded(
   { serviceUrl }: TestDatabase,
   work: (application: Connection) => Promise<void>,
 ): Promise<StatementRecord> {
   const application = await createConnection(connectionOptions(serviceUrl));
   try {
-    // A pool has prepared its statements long before anybody records.
+    // A pool has prepared its statements long before a recording starts.
     await application.execute('SELECT phone FROM members WHERE name = ?', ['nobody']);
     return await recordedDuring(server.url(), () => work(application));
   } finally {
@@ -64,7 +64,7 @@ async function traffic(application: Connection): Promise<void> {
   await application.query('SELECT kqz FROM members').catch(() => undefined);
 }
 
-/** What of the server a recording changes for a while. */
+/** Returns the server settings that a recording changes temporarily. */
 async function settings({ rows }: TestDatabase): Promise<unknown[][]> {
   return rows(`SELECT @@GLOBAL.general_log, @@GLOBAL.log_output, @@GLOBAL.slow_query_log,
     (SELECT GROUP_CONCAT(TABLE_NAME ORDER BY TABLE_NAME) FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'mysql'),
@@ -87,7 +87,7 @@ test('statements of both protocols are recorded without data, and find what a ch
   withDatabase(server, async (database) => {
     const { url, run, admin } = database;
     await run(setOf({ 'V1__members.sql': members }));
-    // Rows that the user's own log has are left where they are.
+    // The rows in the user's own general log must be preserved.
     await admin.query("SET GLOBAL log_output = 'TABLE', GLOBAL general_log = ON");
     await admin.query('SET GLOBAL general_log = OFF');
     await admin.query("SET GLOBAL log_output = 'FILE'");
@@ -145,7 +145,7 @@ test('statements of both protocols are recorded without data, and find what a ch
     assert.deepEqual(report.findings[0]?.uses[0]?.seen, seen);
     const safe = 'ALTER TABLE members ADD COLUMN city VARCHAR(50) NULL;';
     assert.deepEqual((await lint(url, safe, record.statements)).findings, []);
-    // It would fail on rows that are made up only: then it is tried without them.
+    // This fails only on synthetic rows, so it is retried without them.
     const unusual = 'ALTER TABLE members ADD CONSTRAINT short CHECK (LENGTH(note) < 3);';
     const unfilled = await lint(url, unusual, record.statements);
     assert.ok(unfilled.findings.every(({ rule }) => rule !== 'fails'));
@@ -179,7 +179,7 @@ test('no secret that an application sends is in a recording', () =>
           String(Math.random()),
           Buffer.from(secret),
         ]);
-        // Some of these are no SQL at all.
+        // Some of these are not valid SQL.
         await application.query(`SELECT id FROM members WHERE name = '${secret}'`).catch(() => undefined);
         await application.query(`SELECT id FROM members WHERE name = "O"${secret}"`).catch(() => undefined);
       }
@@ -200,7 +200,7 @@ test('a second recording on a server is refused, and names the first', () =>
     });
   }));
 
-test('a general log that is on already is left alone', () =>
+test('a general log that is already on is left alone', () =>
   withDatabase(server, async ({ admin, rows }) => {
     await admin.query('SET GLOBAL general_log = ON');
     await assert.rejects(
@@ -211,7 +211,7 @@ test('a general log that is on already is left alone', () =>
     await admin.query('SET GLOBAL general_log = OFF');
   }));
 
-test('an account without the rights is told which, and nothing is changed', () =>
+test('an account is told which privileges it lacks, and nothing is changed', () =>
   withDatabase(server, async (database) => {
     const before = await settings(database);
     await assert.rejects(
@@ -221,7 +221,7 @@ test('an account without the rights is told which, and nothing is changed', () =
     assert.deepEqual(await settings(database), before);
   }));
 
-test('when the time is over the server itself puts everything back', () =>
+test('when the time is over the server itself restores everything', () =>
   withDatabase(server, async (database) => {
     const before = await settings(database);
     const record = await recordStatements({
@@ -234,7 +234,7 @@ test('when the time is over the server itself puts everything back', () =>
     assert.deepEqual(await settings(database), before);
   }));
 
-test('a recorder that hangs is not waited for: the server puts everything back when its time is over', () =>
+test('a recorder that hangs is not waited for: the server restores everything when its time is over', () =>
   withDatabase(server, async (database) => {
     const before = await settings(database);
     const { log } = await ServerLog.open({ url: server.url(), limitSeconds: 1, signal: never });
@@ -260,7 +260,7 @@ test('replicas get nothing of a recording', async () => {
   }
 });
 
-test('what guards a recording may be killed: then the recorder puts everything back', () =>
+test('if the guard connection is killed, the recorder restores everything', () =>
   withDatabase(server, async (database) => {
     const before = await settings(database);
     const { log } = await ServerLog.open({ url: server.url(), limitSeconds: 600, signal: never });
@@ -276,7 +276,7 @@ test('what guards a recording may be killed: then the recorder puts everything b
     assert.deepEqual(await settings(database), before);
   }));
 
-test('the verb writes a file for its owner only and adds to it, and killed it leaves the server as it was', () =>
+test('the command writes an owner-only file and adds to it, and leaves the server unchanged when it is killed', () =>
   withDatabase(server, async (database) => {
     const { run, url } = database;
     await run(setOf({ 'V1__members.sql': members }));
@@ -332,7 +332,7 @@ async function inApplication(
   });
 }
 
-test('what a recording has left on a server that was killed the next one puts back first, and says so', () =>
+test('the next recording restores what an earlier one left on a killed server, and says so', () =>
   withDatabase(server, async (database) => {
     await database.run(setOf({ 'V1__members.sql': members }));
     await using verb = startVerb(['migrate', 'record', temporary], { DATABASE_URL: server.url() });

@@ -1,6 +1,6 @@
 /**
- * What `migrate lint` finds of the corpus when what the old version sends is recorded on a real server, with values
- * that are made up, instead of written by hand. A sample; HOLDFAST_RECORDED_CHANGES says how many changes.
+ * Runs `migrate lint` over a sample of the corpus, with a real recording and its synthetic values instead of
+ * hand-written queries. HOLDFAST_RECORDED_CHANGES sets the number of changes.
  */
 
 import assert from 'node:assert/strict';
@@ -21,7 +21,7 @@ const searchPath = process.env['PATH'] ?? '';
 const signal = new AbortController().signal;
 const wanted = Number(process.env['HOLDFAST_RECORDED_CHANGES'] ?? '2');
 
-/** What the made-up values don't show: letters of another case, and rows of one category only. */
+/** Synthetic values cannot reveal these: a difference in letter case, and rows of only one category. */
 const notShown = new Set(['case-sensitive-key', 'filter-view']);
 
 let server: TestServer;
@@ -65,7 +65,7 @@ test('a recording finds what breaks, and no more', () =>
   withDatabase(server, async ({ run, serviceUrl }) => {
     await run(setOf({ 'V1__schema.sql': corpus.schema }));
     const recording = await recordCorpus(serviceUrl);
-    // Those of the routines and triggers that they run are not among them.
+    // Statements from inside routines and triggers are not recorded.
     assert.equal(recording.statements.length, Object.keys(corpus.queries).length);
     const wrong: string[] = [];
     for (const [name, { migration, phase, verdict }] of sample()) {

@@ -1,8 +1,8 @@
-/** What an application sends while somebody records, as `migrate record` does it. */
+/** Records an application's statements, as `migrate record` does. */
 
 import { recordStatements, type StatementRecord } from '../../src/migration/record/record-statements.ts';
 
-/** Records on the server of `url`, an administrator's, for as long as `work` lasts. */
+/** Records for as long as `work` runs. `url` must be an administrator's. */
 export async function recordedDuring(url: string, work: () => Promise<void>): Promise<StatementRecord> {
   const stop = new AbortController();
   const began = Promise.withResolvers<undefined>();

@@ -1,4 +1,4 @@
-/** Servers that refuse: a right that the migrator lacks, a server that takes no writes, no shadow of the same series. */
+/** Tests servers that refuse: a missing privilege, a read-only server, and no shadow of the same series. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -26,7 +26,7 @@ const whole = [
   [2, 2],
 ];
 
-test('a right that the migrator lacks is told with the statement that needs it, and it goes on when it has it', () =>
+test('a missing privilege is reported with the statement that needs it, and the run resumes once it is granted', () =>
   withDatabase(server, async ({ admin, run, rows }) => {
     const account = { user: 'little', password: 'little-password' };
     await admin.query(`CREATE OR REPLACE USER little IDENTIFIED BY '${account.password}'`);
@@ -44,7 +44,7 @@ test('a right that the migrator lacks is told with the statement that needs it, 
     assert.deepEqual(await rows('SELECT * FROM t ORDER BY id'), whole);
   }));
 
-test('a server that takes no writes is told, nothing is changed, and it goes on when it takes them again', () =>
+test('a read-only server is reported, nothing is changed, and the run resumes when it is writable again', () =>
   withDatabase(server, async ({ admin, url, run, rows }) => {
     const first = setOf({ 'V1__t.sql': 'CREATE TABLE t (id INT PRIMARY KEY);\nINSERT INTO t VALUES (1);' });
     for (const known of [undefined, first]) {
@@ -66,7 +66,7 @@ test('a server that takes no writes is told, nothing is changed, and it goes on 
     assert.deepEqual(await rows('SELECT * FROM t ORDER BY id'), whole);
   }));
 
-test('beside a mariadbd of another series there is no shadow; that and what is lost is told', () =>
+test('with a mariadbd of another series there is no shadow, and that is reported with its consequence', () =>
   withDatabase(server, async ({ run, rows }) => {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-other-series-'));
     try {

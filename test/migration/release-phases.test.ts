@@ -57,7 +57,7 @@ test('expand leaves the contract, for which no instance waits, and contract appl
     assert.deepEqual(notes, [], 'the shadow has foreseen each phase');
   }));
 
-test('without a phase everything is applied in order, and what that means is told', () =>
+test('without a phase everything is applied in order, with a warning', () =>
   withDatabase(server, async ({ run, rows }) => {
     const notes: string[] = [];
     const progress = (event: MigrationProgress): void =>
@@ -70,7 +70,7 @@ test('without a phase everything is applied in order, and what that means is tol
     assert.match(notes.join(), /^V4__no_y\.sql: .*cannot roll back/);
   }));
 
-test('a version from before an applied contract is refused, by who runs it and by who waits', () =>
+test('a version from before an applied contract migration is refused by both run and wait', () =>
   withDatabase(server, async ({ run, serviceUrl }) => {
     const before = setOf(old);
     const wait = (): Promise<void> =>
@@ -92,7 +92,7 @@ test('a version from before an applied contract is refused, by who runs it and b
     await assert.rejects(run(before, { phase: 'expand' }), isClosed);
   }));
 
-test('a file behind a pending contract is refused, and nothing of the set is applied', () =>
+test('a file after a pending contract migration is refused, and nothing of the set is applied', () =>
   withDatabase(server, async ({ run, rows }) => {
     await run(setOf(old));
     const set = setOf({ ...release, 'V4__z.sql': 'ALTER TABLE a ADD COLUMN z INT;' });

@@ -1,4 +1,4 @@
-/** A backfill on a primary with a replica that has come to a halt: it waits for it where it has been told of it. */
+/** Tests a backfill on a primary with a stalled replica. It waits for the replica only if it was given its URL. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -26,7 +26,7 @@ UPDATE t SET n = n + 1 WHERE id BETWEEN @chunk_first AND @chunk_last;`,
 };
 const changed = 'SELECT COUNT(*) FROM t WHERE n = 1';
 
-test('a backfill that has not been told of a replica leaves it behind', () =>
+test("a backfill that was not given a replica's URL does not wait for it", () =>
   withDatabase(primary, async ({ run, rows }) => {
     const waits: MigrationProgress[] = [];
     await run(setOf(files), { progress: (event) => event.kind === 'throttled' && waits.push(event) });
@@ -34,7 +34,7 @@ test('a backfill that has not been told of a replica leaves it behind', () =>
     assert.deepEqual(await rows(changed), [[300]]);
   }));
 
-test('a replica that does not answer is waited for, and whoever stops the run ends that', () =>
+test('an unreachable replica is waited for until the run is stopped', () =>
   withDatabase(primary, async ({ run, rows }) => {
     const port = await freePort();
     const stop = new AbortController();
@@ -52,7 +52,7 @@ test('a replica that does not answer is waited for, and whoever stops the run en
     assert.deepEqual(await rows(changed), [[0]]);
   }));
 
-test('one that has been told of it goes on only when the replica has come after', () =>
+test("a backfill that was given a replica's URL continues only when the replica has caught up", () =>
   withDatabase(primary, async ({ run, rows }) => {
     const reasons: string[] = [];
     let changedBefore: Promise<unknown[][]> | undefined;
@@ -72,7 +72,7 @@ test('one that has been told of it goes on only when the replica has come after'
     assert.deepEqual(await rows(changed), [[300]]);
   }));
 
-test('replicas are named by a variable, and a URL that is none is refused without its password', () => {
+test('replicas are named by a variable, and an invalid URL is refused without showing its password', () => {
   assert.deepEqual(replicaUrls({ env: {} }), []);
   const [one, other] = ['mysql://a:b@one:3306/', 'mysql://a:b@other/'];
   assert.deepEqual(replicaUrls({ env: { REPLICA_URLS: ` ${one}\n${other} ` } }), [one, other]);

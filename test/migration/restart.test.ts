@@ -1,4 +1,4 @@
-/** A server that is ended in an orderly way in the middle of a statement: nothing of that is taken for a failure of it. */
+/** A clean server shutdown in the middle of a statement is not treated as a failure of that statement. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

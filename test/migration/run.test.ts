@@ -1,4 +1,4 @@
-/** Migrations against a real server: order, once only, failures, locks, and what the application notices. */
+/** Tests migrations against a real server: order, exactly-once, failures, locks, and the effect on the application. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -83,7 +83,7 @@ SELECT 1 # the end; of it
     assert.deepEqual(await rows('SELECT f(1), f(2), f(3)'), [[0, 20, 30]]);
   }));
 
-test('a status needs no rights but reading, and no journal', () =>
+test('a status needs only read privileges, and no journal', () =>
   withDatabase(server, async ({ run, serviceUrl }) => {
     const set = setOf({ ...members, 'V2__x.sql': 'CREATE TABLE x (id INT);' });
     const fresh = await migrationStatus({ url: serviceUrl, set });
@@ -97,7 +97,7 @@ test('a status needs no rights but reading, and no journal', () =>
     assert.equal(ahead.files.at(-1)?.state, 'ahead');
   }));
 
-test('a failure names file, line and statement; after a repair of the file it goes on from there', () =>
+test('a failure names file, line and statement, and the run resumes there once the file is fixed', () =>
   withDatabase(server, async ({ run, rows, serviceUrl }) => {
     const bad = setOf({
       'V1__t.sql':
@@ -124,7 +124,7 @@ test('a failure names file, line and statement; after a repair of the file it go
     assert.equal((await run(good)).applied.length, 0);
   }));
 
-test('failures of statements that commit by themselves can be repeated', () =>
+test('failed statements that commit implicitly can be retried', () =>
   withDatabase(server, async ({ run, rows, admin }) => {
     const set = setOf({ 'V1__t.sql': 'TRUNCATE TABLE t;' });
     await assert.rejects(run(set), MigrationFailure);
@@ -148,13 +148,13 @@ CALL p();`,
     assert.deepEqual(await rows('SELECT id FROM t'), [[1], [2]]);
   }));
 
-test('what a failed statement left in a table without transactions is not run again', () =>
+test('a failed statement that changed a non-transactional table is not run again', () =>
   withDatabase(server, async ({ run }) => {
     const set = setOf({
       'V1__t.sql': 'CREATE TABLE t (id INT PRIMARY KEY) ENGINE=MyISAM;\nINSERT INTO t VALUES (1), (1);',
     });
     await assert.rejects(run(set), /a part of the statement may have been applied/);
-    await assert.rejects(run(set), /no transactions \(t\)/);
+    await assert.rejects(run(set), /non-transactional tables \(t\)/);
   }));
 
 test('nothing is run when an applied file was changed', () =>
@@ -185,7 +185,7 @@ test('settings of one file do not reach the next', () =>
     assert.deepEqual(row?.slice(1), [1, 'SYSTEM', 'utf8mb4']);
   }));
 
-test('whatever a file leaves in its session, the next one finds it as if it was run alone', () =>
+test('each file gets a fresh session, whatever the previous file left in it', () =>
   withDatabase(server, async ({ run, rows }) => {
     const files = {
       'V1__loose.sql': `SET explicit_defaults_for_timestamp = 0, timestamp = 1, @a = 1, div_precision_increment = 9;
@@ -200,7 +200,7 @@ test('whatever a file leaves in its session, the next one finds it as if it was 
     assert.deepEqual(await rows("SELECT at > '2020-01-01', a, b FROM look"), [[1, null, '0.3333']]);
   }));
 
-test('a setting that the server refuses inside a transaction is made, and none stands in the way of the next file', () =>
+test('a setting that the server refuses inside a transaction is applied, and does not affect the next file', () =>
   withDatabase(server, async ({ run, rows }) => {
     const files = {
       'V1__x.sql': `CREATE TABLE t (format TEXT); SET binlog_format = 'STATEMENT', sql_big_selects = 0, max_join_size = 1;
@@ -223,7 +223,7 @@ test('what the journal says does not depend on what a file sets', () =>
     assert.deepEqual(await rows(written), [['é', sql, 'applied', 1, 1]]);
   }));
 
-test('a table may be called as a function is, with a space behind it or not, as for every client', () =>
+test("a table may have a function's name, with or without a following space, as with any client", () =>
   withDatabase(server, async ({ run, rows }) => {
     const make = 'CREATE TABLE position (id INT PRIMARY KEY); INSERT INTO position (id) VALUES (1);';
     await run(setOf({ 'V1__x.sql': `${make} CREATE TABLE n AS SELECT COUNT (*) AS n FROM position;` }));
@@ -235,7 +235,7 @@ test('a table may be called as a function is, with a space behind it or not, as 
     await assert.rejects(run(again), /V2__y\.sql:1: Duplicate entry/);
   }));
 
-test('a server that shows few rows, and updates none without a key, does not hide what has been applied', () =>
+test('sql_select_limit and sql_safe_updates on the server do not hide what has been applied', () =>
   withDatabase(server, async ({ admin, run, rows }) => {
     const set = setOf({
       ...members,
@@ -251,7 +251,7 @@ test('a server that shows few rows, and updates none without a key, does not hid
     assert.deepEqual(await rows('SELECT COUNT(*) FROM holdfast_migration'), [[3]]);
   }));
 
-test('on a server where a backslash is a letter, a file says itself how it is meant', () =>
+test('on a server without backslash escapes, a file must set sql_mode itself', () =>
   withDatabase(server, async ({ admin, run, rows }) => {
     const insert = String.raw`INSERT INTO member VALUES (1, 'a\\b');`;
     await admin.query("SET GLOBAL sql_mode = CONCAT(@@GLOBAL.sql_mode, ',NO_BACKSLASH_ESCAPES')");
@@ -268,7 +268,7 @@ test('on a server where a backslash is a letter, a file says itself how it is me
     }
   }));
 
-test('two migrators at once: one works, the other waits, tells for whom, and finds all done', () =>
+test('of two concurrent migrators one runs, and the other reports whom it waits for and finds everything applied', () =>
   withDatabase(server, async ({ run, admin }) => {
     await admin.query('SELECT GET_LOCK(?, 0)', [lockName('app')]);
     const set = setOf({ ...members, 'V2__x.sql': 'INSERT INTO member VALUES (1, SLEEP(0.05));' });
@@ -305,7 +305,7 @@ test('waiting for another migrator ends in time, and when it is stopped', () =>
     await assert.rejects(run(setOf(members), { signal: stop.signal, progress }), { name: 'AbortError' });
   }));
 
-test('a schema change that the application blocks gives way, and is tried until it gets through', () =>
+test('a schema change that the application blocks yields, and is retried until it succeeds', () =>
   withDatabase(server, async ({ run, rows, admin, serviceUrl }) => {
     await run(setOf(members));
     await admin.query('START TRANSACTION');
@@ -341,7 +341,7 @@ test('a blocked statement ends in time and can be run later', () =>
     assert.equal((await run(set)).applied.length, 1);
   }));
 
-test('a run that is stopped leaves no statement behind, and the next one goes on', () =>
+test('a run that is stopped leaves no statement running, and the next one resumes', () =>
   withDatabase(server, async ({ run, rows }) => {
     const set = setOf({
       ...members,
@@ -382,7 +382,7 @@ test('a password in a statement is not shown', () =>
     );
   }));
 
-test('a statement that the server would not take is found before anything runs', () =>
+test('a statement that is too long for the server is found before anything runs', () =>
   withDatabase(server, async ({ run, rows }) => {
     const set = setOf({
       ...members,
@@ -392,7 +392,7 @@ test('a statement that the server would not take is found before anything runs',
     assert.deepEqual(await rows('SHOW TABLES'), []);
   }));
 
-test('a database that cannot be used is told without its password', async () => {
+test('an unusable database is reported without its password', async () => {
   const set = setOf(members);
   const signal = new AbortController().signal;
   for (const url of [

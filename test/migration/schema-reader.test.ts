@@ -1,4 +1,4 @@
-/** On a shadow only what a statement may have changed is read again: that has to be as good as reading all. */
+/** A shadow rereads only what a statement may have changed, which must give the same result as a full read. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

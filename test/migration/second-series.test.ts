@@ -1,6 +1,6 @@
 /**
- * The tests of migrations once more on a second series of MariaDB: a sample, or all of them on one server, with
- * HOLDFAST_SECOND_SERIES_KILLS kills, in a long count. They find their server, and the shadow's, by PATH.
+ * Reruns the migration tests on a second MariaDB series: a sample, or in the soak all single-server tests with
+ * HOLDFAST_SECOND_SERIES_KILLS kills. They find their server and the shadow's through PATH.
  */
 
 import { readdir } from 'node:fs/promises';
@@ -11,7 +11,7 @@ import { countOf } from './counts.ts';
 
 const sample = [
   '--test-name-pattern=although the migrator and the server is killed',
-  '--test-name-pattern=a shadow foresees',
+  '--test-name-pattern=a shadow predicts',
   '--test-name-pattern=statements of both protocols are recorded',
   'kill.test.ts',
   'record.test.ts',

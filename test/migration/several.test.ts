@@ -1,4 +1,7 @@
-/** Two to eight migrators at once on one server. HOLDFAST_MIGRATORS says how often, HOLDFAST_SEED how many each time. */
+/**
+ * Runs two to eight migrators at once on one server. HOLDFAST_MIGRATORS sets the number of rounds, and HOLDFAST_SEED
+ * the count in each.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -18,7 +21,7 @@ before(async () => {
 });
 after(() => server.close());
 
-test(`of two to eight migrators one is at work, and the others find all done (${rounds} rounds)`, async () => {
+test(`of two to eight migrators one runs, and the others find everything applied (${rounds} rounds)`, async () => {
   for (let round = 0; round < rounds; round += 1)
     await withDatabase(server, async ({ run, rows }) => {
       const migrators = 2 + Math.floor(random() * 7);
@@ -38,7 +41,7 @@ test(`of two to eight migrators one is at work, and the others find all done (${
     });
 });
 
-test('when one of several fails, the others are ended and nothing hangs', () =>
+test('when one of several fails, the others are stopped and nothing hangs', () =>
   withDatabase(server, async ({ run }) => {
     const failing = setOf({ 'V1__x.sql': 'CREATE TABLE t (id INT);\nDROP TABLE nobody;' });
     await assert.rejects(

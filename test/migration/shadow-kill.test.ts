@@ -1,4 +1,4 @@
-/** A migrator that is killed beside its shadow: the shadow ends with it, and the next run tidies up. */
+/** Kills a migrator while its shadow is running. The shadow must die with it, and the next run must clean up. */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -24,11 +24,11 @@ after(async () => {
   await rm(parent, { recursive: true, force: true });
 });
 
-/** How many servers of this machine work below a folder. */
+/** Returns how many servers on this machine use a path under `folder`. */
 async function serversBelow(folder: string): Promise<number> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const commands = await Promise.all(
-    // A process may end while it is looked at.
+    // A process may exit while it is being read.
     pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')),
   );
   return commands.filter((command) => command.includes(`--datadir=${folder}`)).length;

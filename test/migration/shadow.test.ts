@@ -1,4 +1,4 @@
-/** What a shadow foresees, and what is made of it after a crash. */
+/** Tests a shadow's predictions, and how they are used after a crash. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
@@ -51,7 +51,7 @@ SET @x = 1;
 DROP VIEW names;`,
 };
 
-test('a shadow is as the live server is, wherever its migrator runs, and finds no difference in what changes by itself', () =>
+test('a shadow matches the live server wherever its migrator runs, and ignores what changes by itself', () =>
   withDatabase(server, async ({ run, admin, url }) => {
     const set = setOf({
       'V1__odd.sql': `CREATE TABLE member (name VARCHAR(20) CHARACTER SET utf8);
@@ -92,7 +92,7 @@ CREATE TABLE opening (at TIMESTAMP DEFAULT '2024-01-01 00:00:00');`,
     }
   }));
 
-test('a file that names a table by the clock leads to the same schema at any later time', () =>
+test('a file that names a table by the clock produces the same schema at any later time', () =>
   withDatabase(server, async ({ run, admin, url }) => {
     const table = "CONCAT('visit_', YEAR(NOW()))";
     const set = setOf({
@@ -106,7 +106,7 @@ test('a file that names a table by the clock leads to the same schema at any lat
     assert.deepEqual((await verifySchema({ url, set, shadow: shadow(), signal })).drift, []);
   }));
 
-test('a shadow foresees the schema after every statement of every kind, and is gone afterwards', () =>
+test('a shadow predicts the schema after every statement of every kind, and is gone afterwards', () =>
   withDatabase(server, async ({ run, rows }) => {
     const notes: MigrationProgress[] = [];
     const progress = (event: MigrationProgress): void => {
@@ -132,7 +132,7 @@ test('a shadow foresees the schema after every statement of every kind, and is g
       assert.equal((await stat(join(folder, 'cache', name))).mode & 0o777, 0o600);
   }));
 
-test('a database that was changed by hand is copied, and what differs is told', () =>
+test('a database that was changed by hand is copied, and the drift is reported', () =>
   withDatabase(server, async ({ run, admin, rows }) => {
     await run(setOf(everything), { shadow: shadow() });
     await admin.query('ALTER TABLE member ADD by_hand INT');
@@ -145,7 +145,8 @@ test('a database that was changed by hand is copied, and what differs is told', 
     });
     assert.equal(notes.length, 1);
     assert.match(notes[0] ?? '', /differs from what the files produce: table member/);
-    // The foreign key of the second statement has no row to refer to on the copy: it is known to change no schema.
+    // On the copy, the second statement's foreign key has no row to reference. The statement is still known to change
+    // no schema.
     assert.deepEqual(
       await rows(
         "SELECT COUNT(*) FROM holdfast_migration WHERE version = '2' AND fingerprint_after IS NOT NULL",
@@ -183,7 +184,7 @@ test('an interrupted schema change is found applied, or not, or is shown with th
     });
   }));
 
-test('an interrupted statement that leaves no trace is run again only if it is said to be repeatable', () =>
+test('an interrupted statement that leaves no trace runs again only if it is declared repeatable', () =>
   withDatabase(server, async ({ run, admin }) => {
     const sql = 'TRUNCATE TABLE entry;';
     const set = setOf({ ...everything, 'V2__x.sql': sql });
@@ -195,7 +196,7 @@ test('an interrupted statement that leaves no trace is run again only if it is s
     await run(repeatable, { shadow: shadow() });
   }));
 
-test('a routine that changes the schema and commits in between is not taken for done', () =>
+test('a routine that changes the schema and commits in between is not assumed to be applied', () =>
   withDatabase(server, async ({ run, admin }) => {
     const set = setOf({
       'V1__x.sql':
@@ -207,7 +208,7 @@ test('a routine that changes the schema and commits in between is not taken for 
     await assert.rejects(run(set, { shadow: shadow() }), /it does several things and commits in between/);
   }));
 
-test('without a shadow the reason is told and the migrations run', () =>
+test('without a shadow the reason is reported and the migrations run', () =>
   withDatabase(server, async ({ run }) => {
     const notes: string[] = [];
     const progress = (event: MigrationProgress): void => {

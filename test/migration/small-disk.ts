@@ -1,4 +1,4 @@
-/** A small file system of its own in the place of a folder, to be filled up. Only root can mount one. */
+/** Mounts a small file system over a folder, so that a test can fill it. It needs root. */
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cp, mkdtemp, rm, statfs, writeFile } from 'node:fs/promises';
@@ -6,18 +6,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 export interface SmallDisk extends AsyncDisposable {
-  /** Fills it up, but for so many bytes. */
+  /** Fills it until only `left` bytes are free. */
   fill(left: number): Promise<void>;
   makeRoom(): Promise<void>;
 }
 
-/** Why no such disk can be made here; nothing when it can. */
+/** Returns why no such disk can be mounted here, or undefined if it can. */
 export function diskObstacle(): string | undefined {
   const { status } = spawnSync('unshare', ['--mount', 'true']);
   return status === 0 ? undefined : 'this user may not mount file systems';
 }
 
-/** Mounts one on `folder`, with the files of the folder; disposed of, it is gone with all that has come into it. */
+/** Mounts one on `folder`, with the folder's files. Disposing it discards everything that was written to it. */
 export async function mountSmallDisk(folder: string, megabytes: number): Promise<SmallDisk> {
   const kept = await mkdtemp(join(tmpdir(), 'holdfast-small-disk-'));
   try {

@@ -1,6 +1,6 @@
 /**
- * Files of migrations against a real server: the splitter beside the `mariadb` client on hard files and on
- * generated ones, and files of the sizes and shapes that go wrong.
+ * Compares the splitter with the `mariadb` client on difficult and generated files, and tests files of problematic
+ * sizes and shapes.
  */
 
 import assert from 'node:assert/strict';
@@ -43,7 +43,7 @@ async function sentByClient(content: Uint8Array | string, options: readonly stri
   return rows.map((row) => String(row['text']).trim());
 }
 
-/** Runs a program of the server's package. Statements that fail are no failure: how they are cut counts. */
+/** Runs a program from the server's package. Failing statements are fine, because only the splitting matters. */
 async function runClient(
   program: string,
   args: readonly string[],
@@ -68,7 +68,7 @@ function splitByUs(content: Uint8Array): string[] {
   return statements.map(({ sql }) => sql);
 }
 
-/** Comments and white space that stand before a statement. */
+/** Matches the comments and white space before a statement. */
 const leadingComments = /^(?:\s|--[^\n]*(?:\n|$)|#[^\n]*(?:\n|$)|\/\*(?!M?!)[^]*?\*\/)+/;
 /** Strings, which are kept, and comments, which are not. */
 const stringOrComment =
@@ -90,7 +90,7 @@ const commentBeforeDelimiter = /(?:^\s*(?:--|#)[^\n]*|\*\/[ \t]*)\n\s*DELIMITER/
 /** What is stripped here is found as in a usual sql_mode. */
 const unusualMode = /ANSI_QUOTES|ORACLE|NO_BACKSLASH_ESCAPES/;
 
-/** The client puts a space behind a comment, and the server takes delimiters off the end. */
+/** The client adds a space after a comment, and the server strips trailing delimiters. */
 function asLogged(sql: string): string {
   return sql
     .replaceAll(sandboxCommand, '$1')
@@ -98,7 +98,7 @@ function asLogged(sql: string): string {
     .replace(/[;\s]+$/, '');
 }
 
-/** Both split `content` in the same way. */
+/** Asserts that both split `content` in the same way. */
 async function compare(content: Uint8Array): Promise<void> {
   const ours = splitByUs(content);
   const text = Buffer.from(content).toString();
@@ -203,7 +203,7 @@ test('a file of 50 MB is read without many copies of it in memory', async () => 
   }
 });
 
-test('files in folders below, hidden ones and what is no SQL are left alone, the first being told', async () => {
+test('subfolders, hidden files and non-SQL files are ignored, and subfolders are reported', async () => {
   const migrations = await mkdtemp(join(tmpdir(), 'holdfast-migrations-'));
   try {
     for (const below of ['later', '.hidden', 'pictures']) await mkdir(join(migrations, below));

@@ -1,4 +1,4 @@
-/** What the tests of migrations share: sets from plain text, a run with its events, a look at the database. */
+/** Shared helpers for migration tests: sets from plain text, a run with its events, and database queries. */
 
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ export interface TestDatabase {
 }
 
 export interface RunSettings {
-  /** Of the migrator, when it is not the server's own. */
+  /** The migrator's URL, if it differs from the server's default. */
   readonly url?: string;
   readonly signal?: AbortSignal;
   readonly progress?: (event: MigrationProgress) => void;
@@ -42,14 +42,14 @@ export interface RunSettings {
   readonly replicas?: readonly string[];
 }
 
-/** Says of what a test has made by hand that it is no migration's, as `migrate baseline none` does. */
+/** Declares a test's hand-made objects as foreign, as `migrate baseline none` does. */
 export async function leaveAlone(connection: Connection): Promise<void> {
   const objects = await readObjectNames(connection, 'app');
   await prepareOthers(connection, 'app');
   await writeOthers(connection, 'app', { objects, by: 'a test', reason: 'made by hand' });
 }
 
-/** Before the first run; on a connection of its own, since that of the test may have a transaction open. */
+/** Runs before the first migration, on its own connection, since the test's may have an open transaction. */
 async function leaveAloneAtFirst(server: TestServer): Promise<void> {
   const connection = await createConnection(connectionOptions(server.url()));
   try {
@@ -63,7 +63,7 @@ async function leaveAloneAtFirst(server: TestServer): Promise<void> {
   }
 }
 
-/** Empties the application's database of `server`, and ends the connection when `work` is done. */
+/** Empties the application's database on `server`, runs `work`, and closes the connection. */
 export async function withDatabase(
   server: TestServer,
   work: (database: TestDatabase) => Promise<void>,
@@ -76,7 +76,10 @@ export async function withDatabase(
   });
 }
 
-/** A server that was killed in a schema change may leave a file that belongs to no table, and then it keeps the folder. */
+/**
+ * A server that was killed during a schema change may leave an orphaned file, which keeps the database's folder from
+ * being dropped.
+ */
 async function dropDatabase(server: TestServer, admin: Connection): Promise<void> {
   try {
     await admin.query('DROP DATABASE app');
@@ -90,7 +93,7 @@ async function dropDatabase(server: TestServer, admin: Connection): Promise<void
   }
 }
 
-/** The same with the database as it is. */
+/** Like `withDatabase`, but keeps the database's contents. */
 export async function withFilledDatabase(
   server: TestServer,
   work: (database: TestDatabase) => Promise<void>,

@@ -18,7 +18,7 @@ let server: TestServer;
 let shadow: { temporary: string; searchPath: string };
 const signal = new AbortController().signal;
 before(async () => {
-  // By this option the migrator takes the server for a member with replication.
+  // This option makes the migrator treat the server as a replication member.
   server = await startMariadb(undefined, ['--report-host=member']);
   shadow = { temporary: await lintFolder(), searchPath: process.env['PATH'] ?? '' };
 });
@@ -94,7 +94,7 @@ test('a table that a file has allowed holds no later migration back', async () =
   });
 });
 
-test('the server, its data folder and the definitions tell the same of each table', async () => {
+test('the server, its data directory and the definitions agree on each table', async () => {
   await withDatabase(server, async ({ admin, url }) => {
     const tables = {
       a_primary: ['(id INT PRIMARY KEY)', 'InnoDB', true],

@@ -1,4 +1,4 @@
-/** `migrate take-over` and `baseline` as processes, on databases that others have made. */
+/** Runs `migrate take-over` and `baseline` as processes, on databases that other tools created. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -76,7 +76,7 @@ async function asFlywayLeavesIt(
   }
 }
 
-test("a database of Flyway's is not run on before it is taken over; then what is pending is run", async () => {
+test('a Flyway database is refused until it is adopted, and then the pending files run', async () => {
   await asFlywayLeavesIt();
   const folder = await folderOf(files);
   for (const verb of ['run', 'plan']) {
@@ -109,7 +109,7 @@ test("a database of Flyway's is not run on before it is taken over; then what is
   assert.match(again.stderr, /Holdfast migrates this database already/);
 });
 
-test('what the history does not prove is told, and nothing is written', async () => {
+test('what the history does not prove is reported, and nothing is written', async () => {
   await asFlywayLeavesIt(old, statementsOf(old), 'our_history');
   const changed = await folderOf({ ...files, 'V2__n.sql': 'ALTER TABLE t ADD n BIGINT;' });
   const { code, stderr } = await migrate('take-over', changed, '--table', 'our_history');
@@ -122,7 +122,7 @@ test('what the history does not prove is told, and nothing is written', async ()
   );
 });
 
-test('an empty history of another tool does not stand in the way', async () => {
+test("another tool's empty history is not a blocker", async () => {
   await admin.query(
     'CREATE TABLE schema_migrations (version BIGINT NOT NULL PRIMARY KEY, dirty BOOL NOT NULL)',
   );
@@ -132,7 +132,7 @@ test('an empty history of another tool does not stand in the way', async () => {
   );
 });
 
-test('a baseline needs a reason, and what lies above it is run', async () => {
+test('a baseline needs a reason, and the later files are run', async () => {
   for (const sql of statementsOf(old)) await admin.query(sql);
   const folder = await folderOf(files);
   const without = await migrate('baseline', '2', folder);
@@ -151,14 +151,14 @@ test('a baseline needs a reason, and what lies above it is run', async () => {
   assert.equal((await migrate('run', folder)).stdout, '1 migration applied, 2 had been before\n');
 });
 
-/** A database that a tool of somebody's own has brought to the second of the files. */
+/** Creates a database that a custom tool has migrated up to the second file. */
 async function asOthersLeaveIt(): Promise<void> {
   for (const sql of statementsOf(old)) await admin.query(sql);
   await admin.query('CREATE TABLE migrations (version INT PRIMARY KEY)');
   await admin.query('INSERT INTO migrations VALUES (2)');
 }
 
-test('a first run leaves alone what no migration has made, and so it is said by plan and status', async () => {
+test('a first run refuses objects that no migration created, and plan and status say so', async () => {
   await asOthersLeaveIt();
   const folder = await folderOf({
     ...files,
@@ -176,14 +176,14 @@ test('a first run leaves alone what no migration has made, and so it is said by 
   assert.match(stdout, known);
   assert.deepEqual(await rows('SELECT id FROM t'), [[1]]);
   assert.deepEqual(await rows("SHOW TABLES LIKE 'holdfast_migration'"), []);
-  // The files make t themselves: it can't be somebody else's.
+  // The files create t themselves, so it cannot belong to another application.
   assert.match(
     (await migrate('baseline', 'none', folder, '--reason', 'x')).stderr,
     /the files themselves create or change existing objects[^]*table t: is not expected/,
   );
 });
 
-test('a baseline is compared with the schema, can be said anew, and leaves what is not of the files alone', async () => {
+test('a baseline is compared with the schema, can be changed, and leaves foreign objects alone', async () => {
   await asOthersLeaveIt();
   const folder = await folderOf(files);
   const tooFar = await migrate('baseline', '3', folder, '--reason', 'so says the wiki');
@@ -222,7 +222,7 @@ test("beside another application's tables every file is run, and those stay as t
   assert.equal((await migrate('verify', folder)).code, 0);
 });
 
-test('what belongs to others is not dropped by a later file, unless that says that it is meant', async () => {
+test("a later file does not drop another application's object, unless a directive allows it", async () => {
   await admin.query('CREATE TABLE posts (id INT)');
   await migrate('baseline', 'none', await folderOf(old), '--reason', 'of the blog');
   await migrate('run', await folderOf(old));
@@ -240,7 +240,7 @@ test('what belongs to others is not dropped by a later file, unless that says th
   assert.equal((await migrate('verify', folder)).code, 0);
 });
 
-test('what another tool has made in a session of its own is as the files say, also later', async () => {
+test('objects that another tool created with its own session settings match the files, also later', async () => {
   const made = {
     'V1__all.sql': `CREATE TABLE visit (day DATE) PARTITION BY RANGE COLUMNS (day) (PARTITION p1 VALUES LESS THAN ('2024-01-01'));
 CREATE VIEW days AS SELECT day FROM visit;
@@ -261,7 +261,7 @@ CREATE EVENT each_day ON SCHEDULE EVERY 1 DAY DO CALL next_day();
   assert.equal(verified.code, 0, verified.stdout);
 });
 
-test('a file whose placeholders have no value is taken over, and compared when they have one', async () => {
+test('a file whose placeholders have no value is adopted, and compared once they have one', async () => {
   const text = 'CREATE TABLE ${prefix}t (id INT);';
   await asFlywayLeavesIt({ 'V1__t.sql': text }, ['CREATE TABLE my_t (id INT)']);
   const folder = await folderOf({ 'V1__t.sql': text });
@@ -278,7 +278,7 @@ test('a file whose placeholders have no value is taken over, and compared when t
   assert.equal((await migrate('verify', folder)).code, 0);
 });
 
-test('after a take-over from Flyway a placeholder in quotes is not applied as text', async () => {
+test('after adopting a Flyway database, a placeholder in quotes is not applied as text', async () => {
   const first = { 'V1__t.sql': 'CREATE TABLE t (site TEXT);' };
   await asFlywayLeavesIt(first, ['CREATE TABLE t (site TEXT)']);
   const folder = await folderOf({ ...first, 'V2__site.sql': "INSERT INTO t VALUES ('${site}');" });
@@ -288,7 +288,7 @@ test('after a take-over from Flyway a placeholder in quotes is not applied as te
   assert.deepEqual(await rows('SELECT COUNT(*) FROM t'), [[0]]);
 });
 
-test('of take-overs at once one writes', async () => {
+test('of several concurrent adoptions only one writes', async () => {
   await asFlywayLeavesIt();
   const folder = await folderOf(files);
   const ended = await Promise.all([1, 2, 3].map(() => migrate('take-over', folder)));
@@ -296,7 +296,7 @@ test('of take-overs at once one writes', async () => {
   assert.deepEqual(await rows('SELECT COUNT(*) FROM holdfast_migration'), [[3]]);
 });
 
-test('what is to be known of a folder is told by plan, run and status', async () => {
+test('notes about a folder are shown by plan, run and status', async () => {
   const folder = await folderOf({
     '0001_a.up.sql': 'CREATE TABLE a (id INT);',
     '0001_a.down.sql': 'DROP TABLE a;',

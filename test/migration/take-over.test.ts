@@ -62,7 +62,7 @@ async function taken(admin: Connection, files: Readonly<Record<string, string>>)
   }
 }
 
-test("a database of Flyway's is taken over by checksums", () =>
+test('a Flyway database is adopted by its checksums', () =>
   withEmptyDatabase(async (admin) => {
     const files = {
       'V1__a.sql': 'CREATE TABLE a (x INT);\r\n',
@@ -84,7 +84,7 @@ test("a database of Flyway's is taken over by checksums", () =>
     assert.match(problem ?? '', /V2__b\.sql has changed since Flyway applied it/);
   }));
 
-test("a database of golang-migrate's is taken over by its version", () =>
+test('a golang-migrate database is adopted by its version', () =>
   withEmptyDatabase(async (admin) => {
     const files = { '0001_a.up.sql': 'SELECT 1;', '20240131120000_b.up.sql': 'SELECT 2;' };
     await admin.query(golangTable);
@@ -95,7 +95,7 @@ test("a database of golang-migrate's is taken over by its version", () =>
     assert.match((await taken(admin, files)).join(), /is dirty/);
   }));
 
-test("a database of dbmate's is taken over by its rows", () =>
+test('a dbmate database is adopted by its rows', () =>
   withEmptyDatabase(async (admin) => {
     const up = '-- migrate:up\nSELECT 1;\n-- migrate:down\n';
     await admin.query(dbmateTable);
@@ -104,7 +104,7 @@ test("a database of dbmate's is taken over by its rows", () =>
     assert.deepEqual(await taken(admin, files), ['20240101', '20240102']);
   }));
 
-test('a table that is no tool’s, or two of them, are told; without one there is no history', () =>
+test('an unknown history table, or two of them, is reported, and without one there is no history', () =>
   withEmptyDatabase(async (admin) => {
     const found = readForeignHistory(admin, { database: 'app' });
     assert.equal(await found, undefined);

@@ -1,4 +1,4 @@
-/** Databases whose journal the first release has made: it is completed, and what it says holds. */
+/** Tests databases with a journal from the first release: it is upgraded, and its contents stay valid. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -14,7 +14,7 @@ before(async () => {
 });
 after(() => server.close());
 
-/** As the first release made it. */
+/** The table as the first release created it. */
 const firstJournal = `CREATE TABLE holdfast_migration (
     version VARCHAR(100) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     statement INT UNSIGNED NOT NULL,
@@ -87,7 +87,7 @@ test('what the first release has applied stays applied, is read before the upgra
     assert.deepEqual((await run(set)).applied, []);
   }));
 
-test('a statement that the first release had written down and not begun is run', () =>
+test('a statement that the first release had recorded but not begun is run', () =>
   withDatabase(server, async ({ admin, run, rows }) => {
     await asItWas(admin);
     await leave(admin, set, { version: '2', statement: 1, state: 'running', began: false });
@@ -95,7 +95,7 @@ test('a statement that the first release had written down and not begun is run',
     assert.deepEqual(await rows('SELECT MAX(n), COUNT(*) FROM t'), [[2, 2]]);
   }));
 
-test('a statement in whose middle the first release was ended is left to a human', () =>
+test('a statement during which the first release was interrupted is left to the operator', () =>
   withDatabase(server, async ({ admin, run }) => {
     await asItWas(admin);
     await leave(admin, set, { version: '2', statement: 1, state: 'running', began: true });

@@ -143,7 +143,7 @@ test('run and wait begin before the database does, and end when it is migrated',
   assert.deepEqual([code, stdout], [0, 'all 2 migrations are applied\n']);
 });
 
-test('a wait goes on while the account is not there yet, with whatever password', async () => {
+test('a wait continues while the account does not exist yet, with any password', async () => {
   assert.equal(await codeOf(run(set)), 0);
   const account = (name: string): string => `\`${login.user}\`@'${name}'`;
   for (const host of ['127.0.0.1', 'localhost']) await admin.query(`DROP USER ${account(host)}`);
@@ -154,12 +154,12 @@ test('a wait goes on while the account is not there yet, with whatever password'
   assert.equal((await waiting.ended).code, 0);
 });
 
-test('a wait goes on without a journal, behind another migrator, and until the last file of its own set', async () => {
+test("a wait continues without a journal, during another migrator's run, and until its own set's last file", async () => {
   await using waiting = await wait(later);
   await says(waiting, /0 of 3 migrations are applied, next is V1__members\.sql/);
   assert.equal(await codeOf(run(members)), 0);
   await says(waiting, /1 of 3 migrations are applied, next is V2__name\.sql/);
-  // A reader keeps the second statement of V2 from its lock.
+  // A reader's lock blocks the second statement of V2.
   await admin.query('START TRANSACTION');
   await admin.query('SELECT * FROM member');
   await using running = await run(later);
@@ -185,7 +185,7 @@ test('a failed migration fails the wait with 1 and the statement; an edited one 
   assert.equal((await waiting.ended).code, 0);
 });
 
-test('through failures, a wait tells each failure once and ends when it is mended', async () => {
+test('a wait through failures reports each failure once, and ends when it is fixed', async () => {
   assert.equal(await codeOf(run(failing)), 2);
   await using waiting = await wait(failing, '--through-failures');
   await says(waiting, /a migration failed: V2__name\.sql:2/);
@@ -238,7 +238,7 @@ test('SIGTERM ends a wait at once', async () => {
   assert.match(stderr, /ended by a signal/);
 });
 
-test('SIGTERM ends a run and its statement, and the next run goes on from there', async () => {
+test('SIGTERM stops a run and its statement, and the next run resumes from there', async () => {
   const slow = {
     ...members,
     'V2__slow.sql': 'INSERT INTO member SELECT 7 + SLEEP(IF(@@port = 0, 0, 1000));',
@@ -263,7 +263,7 @@ test('SIGTERM ends a run and its statement, and the next run goes on from there'
   assert.equal(await codeOf(run(quick)), 0);
 });
 
-test('status tells every file, and by its exit code whether all are applied', async () => {
+test('status lists every file, and its exit code says whether all are applied', async () => {
   assert.equal(await codeOf(run(members)), 0);
   const folder = await folderOf(set);
   const status = (...options: string[]): Verb =>
@@ -319,7 +319,7 @@ test('a folder is named without --folder everywhere, and asked for where it is m
     2,
     `holdfast: ${empty} has no .sql file: name the folder with the migrations\n`,
   ]);
-  // As the Job of an application that has none yet.
+  // This is the Job of an application that has no migrations yet.
   assert.equal((await said('run', empty, '--report', join(empty, 'report')))[0], 0);
   for (const verb of ['run', 'status'])
     assert.match(String((await said(verb))[1]), /which folder has the migrations\? .*DATABASE_URL/);

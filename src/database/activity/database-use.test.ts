@@ -16,7 +16,7 @@ function connection(statement: string, more: Partial<Connection> = {}): Connecti
   return { command: 'Query', state: '', time: 0, statement, inTransaction: false, ...more };
 }
 
-test('connections are told apart by what they wait for', () => {
+test('connections are classified by what they wait for', () => {
   const look = [
     connection('', { command: 'Sleep' }),
     connection('', { command: 'Sleep', inTransaction: true }),
@@ -37,7 +37,7 @@ test('connections are told apart by what they wait for', () => {
   });
 });
 
-test('the time of a statement follows from its ages, also when it is mostly seen late', () => {
+test("a statement's duration is estimated from its sampled ages, even if most samples are late", () => {
   const timeOf = (ages: readonly number[]): number | undefined => {
     const looks = ages.map((time) => [connection(`SELECT ${time}`, { time })]);
     return databaseUse(looks, BEFORE, AFTER).busiest?.time;

@@ -11,7 +11,7 @@ test('statements that differ only in their values have one shape', () => {
   );
 });
 
-test('no value is shown, whatever stands before it and wherever the statement is cut short', () => {
+test('no value is shown, whatever precedes it and wherever the statement is truncated', () => {
   const before = fc.constantFrom(
     '',
     "/* user's list */",

@@ -8,7 +8,7 @@ import { accountsDigest, parseAccounts, readAccountFiles } from './account-files
 
 const files = { holdfast: 'a', 'holdfast-migrator': 'm', 'holdfast-service-login': 'l' };
 
-test('a file is an account, and other files are left alone', () => {
+test('each file is an account, and other files are ignored', () => {
   assert.deepEqual(parseAccounts('shop', { ...files, 'README.md': 'x', root: 'y' }), {
     database: 'shop',
     admin: { user: 'holdfast', password: 'a' },
@@ -38,7 +38,7 @@ test('the digest differs when a name or a password does, and only then', () => {
   for (const other of others) assert.notEqual(accountsDigest(other), digest);
 });
 
-test('a mounted Secret is read behind its link, before and after it is exchanged', async () => {
+test('a mounted Secret is read through its link, before and after it is swapped', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-accounts-'));
   const version = async (name: string, password: string): Promise<void> => {
     await mkdir(join(folder, name));

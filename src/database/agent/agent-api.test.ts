@@ -45,7 +45,7 @@ test('the state can be read back', async () => {
   assert.deepEqual(agentStateSchema.parse(JSON.parse((await ask('/state', state)).text)), state);
 });
 
-test('statements are watched only for somebody with a password of the migrator, and not for long', async () => {
+test("watching statements needs the migrator's password, and is limited in time", async () => {
   const status = async (proof: string, ms = 100): Promise<number> => {
     const init = { method: 'POST', headers: { [PROOF_HEADER]: proof } };
     return (await ask(`/watch?for=${ms}`, { state: 'unready', starts: 1 }, init)).status;

@@ -15,7 +15,7 @@ const DB_2 = { id: 'db-2', host: HOST, port: 1 };
 const PROBLEM = "error 1062: Duplicate entry 'ann@example.org' for key 'email'";
 
 interface AgentFacts {
-  /** An agent of an earlier release does not name itself. */
+  /** An agent of an older release sends no member header. */
   readonly self?: string;
   readonly certificate?: string;
   readonly others?: KnownMembers;
@@ -64,7 +64,7 @@ function knowing(
   });
 }
 
-test('a member is believed with the certificate and under its own id, also one of an earlier release', async (t) => {
+test('a member is trusted with the certificate and its own id, even one of an older release', async (t) => {
   for (const facts of [{ self: 'db-2' }, {}]) {
     const members = knowing(await agent(t, { ...facts, certificate: GROUP }));
     assert.equal((await members.fetchState(DB_2))?.problem, PROBLEM);
@@ -72,7 +72,7 @@ test('a member is believed with the certificate and under its own id, also one o
   }
 });
 
-test('whatever else has got its address is not believed, and is reported', async (t) => {
+test("anything else at a member's address is not trusted, and is reported", async (t) => {
   const strangers: [AgentFacts, RegExp][] = [
     [{ self: 'db-3', certificate: GROUP }, /another member responds at its address/],
     [{ self: 'db-2', certificate: makeGroupCertificate() }, /its certificate differs/],
@@ -101,7 +101,7 @@ test('an open connection does not outlast the certificate that authenticated it'
   assert.equal(await members.fetchState(DB_2), undefined);
 });
 
-test('a stranger learns that a replica has failed, and not the values of its rows', async (t) => {
+test('an unauthenticated client learns that a replica has failed, but no row values', async (t) => {
   const problems = [
     PROBLEM,
     `a clone has failed:\n${PROBLEM}`,

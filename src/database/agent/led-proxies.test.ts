@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { LedProxies } from './led-proxies.ts';
 
-test('a proxy leads clients to a member until it is told otherwise, or has ended', () => {
+test('a proxy routes to a member until its checks fail or it stops', () => {
   let now = 0;
   const proxies = new LedProxies(() => now);
   proxies.recordCheck('10.0.0.1', true);
@@ -20,7 +20,7 @@ test('a proxy leads clients to a member until it is told otherwise, or has ended
   assert.equal(proxies.count, 0);
 });
 
-test('an agent that has just started waits for the proxies that the one before it may have led', async () => {
+test('an agent that has just started waits for proxies that may still route to its previous run', async () => {
   let now = 300;
   const withdrawn = new LedProxies(() => now).withdrawn();
   assert.equal(await Promise.race([withdrawn, turn('waits')]), 'waits');

@@ -20,7 +20,7 @@ function valid(files: AccountFiles): string[] {
   return [password, ...also];
 }
 
-test('it can be broken off anywhere and gone on with: whatever is given to somebody holds', () => {
+test('a rotation can be interrupted anywhere and resumed, and every value in use stays valid', () => {
   const begun = steps(OLD, makeNext(OLD)).at(-1) ?? {};
   const [, next = ''] = valid(begun);
   assert.notEqual(next, 'a');

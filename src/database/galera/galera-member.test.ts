@@ -24,7 +24,7 @@ interface Surroundings {
   readonly kill?: () => void;
 }
 
-/** The member `a`, which begins the cluster. Its server always says that it is in step. */
+/** Creates the member `a`, which bootstraps the cluster. Its server always reports that it is synced. */
 function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
   const session = { run, rows: async () => ROWS, close: () => undefined };
   const keeper = {
@@ -56,12 +56,12 @@ function memberWith({ lease, run, clock, kill }: Surroundings): GaleraMember {
   } as unknown as GaleraMemberParts);
 }
 
-test('a writer that had to wait until the cluster left the last one out keeps the clients that it has let in', async () => {
+test("a writer that waited for the previous writer's eviction keeps the clients that it has accepted", async () => {
   const over = new AbortController();
   const answers: boolean[] = [];
   let now = 0;
   const run = async (...statements: string[]): Promise<void> => {
-    // The cluster takes about as long for that as a look at the server holds.
+    // Catching up takes about as long as a server status stays fresh.
     if (statements.some((sql) => sql.includes('wsrep_sync_wait'))) now += 990;
     if (!statements.some((sql) => sql.startsWith('FLUSH'))) return;
     answers.push(member.acceptsWrites);
@@ -74,7 +74,7 @@ test('a writer that had to wait until the cluster left the last one out keeps th
   assert.deepEqual(answers, [true, true]);
 });
 
-test('a writer whose server hangs while another one takes over ends that server', async () => {
+test('a writer whose server hangs during a failover kills that server', async () => {
   const over = new AbortController();
   let [lease, now, unanswered, isKilled] = [PROMOTING, 0, 0, false];
   const run = async (...statements: string[]): Promise<void> => {

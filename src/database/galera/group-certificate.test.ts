@@ -3,7 +3,7 @@ import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { test } from 'node:test';
 import { makeGroupCertificate } from './group-certificate.ts';
 
-test('servers share a certificate that signs itself and never ends, with its key', () => {
+test('servers share a self-signed certificate that never expires, with its key', () => {
   const pem = makeGroupCertificate();
   const certificate = new X509Certificate(pem);
   assert.equal(certificate.verify(certificate.publicKey), true);

@@ -18,7 +18,7 @@ const WELL = {
 const status = (values: Readonly<Record<string, string>> = {}): GroupStatus =>
   groupStatus(new Map(Object.entries({ ...WELL, ...values })));
 
-test('only a server that is in step with the majority is synced', () => {
+test('only a server that has caught up with the primary component is synced', () => {
   assert.equal(status().isSynced, true);
   assert.equal(status({ wsrep_cluster_status: 'non-Primary' }).isSynced, false);
   assert.equal(status({ wsrep_ready: 'OFF' }).isSynced, false);
@@ -26,7 +26,7 @@ test('only a server that is in step with the majority is synced', () => {
   assert.deepEqual([donor.isSynced, donor.isDonor, donor.isPart], [false, true, true]);
 });
 
-test('a lost majority, collisions and a slow server are told apart', () => {
+test('lost quorum, conflicts and flow control are reported separately', () => {
   assert.equal(trouble(status(), status(), 1_000), undefined);
   assert.match(trouble(status(), status({ wsrep_cluster_status: 'non-Primary' }), 50) ?? '', /majority/);
   assert.match(trouble(status(), status({ wsrep_local_bf_aborts: '1' }), 1_000) ?? '', /1213/);
@@ -38,7 +38,7 @@ test('a lost majority, collisions and a slow server are told apart', () => {
   assert.equal(trouble(later, later, 1_000), undefined, 'what was is over');
 });
 
-test('one long pause is told by the server that asked for it, also if it began just before a look', () => {
+test('one long pause is reported by the server that requested it, even if it began just before a poll', () => {
   const paused = (ms: number, requested: string): GroupStatus =>
     status({
       wsrep_flow_control_sent: '1',
@@ -50,7 +50,7 @@ test('one long pause is told by the server that asked for it, also if it began j
   assert.equal(trouble(paused(50, 'false'), paused(1_500, 'false'), 2_000), undefined, 'another one asked');
 });
 
-test('a server that does not tell the position of its data has that of its last commit', () => {
+test('a server that reports no checkpoint uses the position of its last commit', () => {
   assert.equal(status({ wsrep_se_checkpoint: `${WELL.wsrep_cluster_state_uuid}:16` }).kept?.seqno, 16);
   assert.equal(status().kept?.seqno, 17);
 });

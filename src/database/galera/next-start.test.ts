@@ -20,7 +20,7 @@ function standing(id: string, seqno: number | null | undefined, more: Partial<St
 const part = (id: string, seqno: number, keptFrom = 1): Standing =>
   standing(id, seqno, { isPart: true, runs: true, keptFrom });
 
-/** What the first of them does. */
+/** Returns the first member's decision. */
 function next(
   [self = standing('a', null), ...others]: readonly Standing[],
   lease: Partial<Lease> = {},
@@ -30,7 +30,7 @@ function next(
   return nextStart({ self, others, order: ORDER, lease: known, isInTurn });
 }
 
-test('a server joins with what it has as long as another one keeps what it lacks', () => {
+test('a server joins by IST as long as another one has the write-sets that it lacks', () => {
   assert.deepEqual(next([standing('b', 7), part('a', 9)]), { kind: 'join' });
   assert.deepEqual(next([standing('b', 7), part('a', 99, 9)]), {
     kind: 'copy',
@@ -47,14 +47,14 @@ test('a server joins with what it has as long as another one keeps what it lacks
   assert.equal(next([standing('b', 12), part('a', 9)]).kind, 'wait', 'the others apply what they have');
 });
 
-test('servers join one after the other, but not for ever', () => {
+test('servers join one at a time, but do not wait forever', () => {
   const waiting = [standing('c', 7), part('a', 9), standing('b', 7)];
   assert.deepEqual(next(waiting), { kind: 'wait', for: 'b' });
   assert.deepEqual(next(waiting, {}, { isInTurn: false }), { kind: 'join' });
   assert.deepEqual(next([standing('b', 7), part('a', 9), standing('c', 7)]), { kind: 'join' });
 });
 
-test('one server after the other gets a copy, so the next one has another server to get it from', () => {
+test('servers clone one at a time, so that the next one has another donor', () => {
   const [fresh, writer] = [standing('c', null), part('a', 9)];
   assert.deepEqual(next([fresh, writer, standing('b', null)]), { kind: 'wait', for: 'b' });
   const copying = standing('b', null, { copies: true });
@@ -66,7 +66,7 @@ test('one server after the other gets a copy, so the next one has another server
   assert.deepEqual(next([fresh, writer, part('b', 9)]), { kind: 'copy', from: 'b', isRedundant: false });
 });
 
-test('the first cluster has the data of the server that took writes before', () => {
+test('a new cluster starts from the data of the previous primary', () => {
   const fresh = { primary: null, position: null };
   const none = [standing('a', null), standing('b', null), standing('c', null)];
   assert.deepEqual(next(none, fresh), { kind: 'begin-anew' });
@@ -76,7 +76,7 @@ test('the first cluster has the data of the server that took writes before', () 
   assert.equal(next(replicas, fresh).kind, 'ask', 'they were members, and the lease is lost');
 });
 
-test('without the lease the cluster begins again only when every volume is intact', () => {
+test('without the lease the cluster is bootstrapped only if every volume is intact', () => {
   const lost = { primary: null, position: null };
   assert.deepEqual(next([standing('b', 9), standing('a', 8), standing('c', 8)], lost), { kind: 'begin' });
   assert.equal(next([standing('a', null), standing('b', 9), standing('c', 9)], lost).kind, 'ask');
@@ -84,7 +84,7 @@ test('without the lease the cluster begins again only when every volume is intac
   assert.equal(next([standing('a', 9), standing('b', null), standing('c', 9)], lost).kind, 'ask');
 });
 
-test('without the volume of the writer the others go on only if they must have applied its last write', () => {
+test("without the writer's volume the others continue only if they must have applied its last write", () => {
   const kindOf = (seqno: number, lease: Partial<Lease>, runs = false): string =>
     next([standing('b', seqno, { runs }), standing('a', null), standing('c', seqno)], lease).kind;
   assert.equal(kindOf(7, { activity: 'busy' }), 'ask');
@@ -94,7 +94,7 @@ test('without the volume of the writer the others go on only if they must have a
   assert.equal(kindOf(6, { activity: 'idle' }), 'ask');
 });
 
-test('nobody begins again while a server may have later writes, or when writes are missing', () => {
+test('no server bootstraps while another may have later writes, or when writes are missing', () => {
   assert.equal(next([standing('a', 9), standing('b', 8), standing('c', undefined)]).kind, 'ask');
   const behind = next([standing('a', 4), standing('b', 3), standing('c', null)]);
   assert.match(behind.kind === 'ask' ? behind.why : '', /writes are missing: .*:5/);
@@ -105,20 +105,20 @@ test('nobody begins again while a server may have later writes, or when writes a
   });
 });
 
-test('a person may name a server only while nobody knows which one has everything', () => {
+test('the operator may choose a server only while it is unknown which one has every write', () => {
   const all = [standing('b', 4), standing('a', 3), standing('c', undefined)];
   assert.deepEqual(next(all, { primary: null, wanted: 'b' }), { kind: 'begin-anew' });
   assert.equal(next(all, { primary: 'a', wanted: 'b' }).kind, 'ask');
 });
 
-test('a server that runs goes on without those that have ended, if it has everything', () => {
+test('a running server continues without those that have stopped, if it has every write', () => {
   const alone = standing('b', 9, { runs: true });
   assert.deepEqual(next([alone, standing('a', 9), standing('c', 7)]), { kind: 'begin' });
   assert.deepEqual(next([alone, standing('a', 10), standing('c', 7)]), { kind: 'wait', for: 'a' });
   assert.equal(next([standing('a', 10), alone, standing('c', 7)]).kind, 'wait', 'it has not ended yet');
 });
 
-test('of servers that have all ended exactly one begins, and it has the most', () => {
+test('after all servers have stopped, exactly one bootstraps, and it is the most advanced', () => {
   const seqno = fc.integer({ min: 5, max: 8 });
   fc.assert(
     fc.property(seqno, seqno, seqno, fc.constantFrom(null, ...ORDER), (a, b, c, primary) => {

@@ -42,6 +42,6 @@ test('timeouts grow with the failover timeout, and keepalives stay as frequent a
   );
 });
 
-test('a very short failover timeout gives the shortest values that Galera takes', () => {
+test('a very short failover timeout gives the shortest values that Galera accepts', () => {
   assert.deepEqual(evsOf(100), evsOf(1_000));
 });

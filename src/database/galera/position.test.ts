@@ -4,7 +4,7 @@ import { parsePosition, recoveredPosition } from './position.ts';
 
 const uuid = '5f495ae7-fdd8-11f1-a93f-2602c6204174';
 
-test('a position is read from what the server says, with or without a GTID of the binary log', () => {
+test("a position is parsed from the server's output, with or without a binary log GTID", () => {
   const said = (position: string): string =>
     `2026-12-22  7:24:18 0 [Note] WSREP: Recovered position: ${position}\n2026-12-22 ...`;
   assert.deepEqual(recoveredPosition(said(`${uuid}:17`)), { uuid, seqno: 17 });

@@ -5,7 +5,7 @@ import { metricsText, type Shown } from './mysqld-metrics.ts';
 const named = (values: Record<string, string>): Shown['status'] =>
   Object.entries(values).map(([Variable_name, Value]) => ({ Variable_name, Value }));
 
-test('what a server says has the names and labels of mysqld_exporter', () => {
+test("a server's metrics have the names and labels of mysqld_exporter", () => {
   const text = metricsText({
     status: named({
       Com_select: '5',
@@ -48,6 +48,6 @@ mysql_slave_status_slave_io_running{master_host="db-1",master_uuid="",channel_na
   );
 });
 
-test('a server that does not answer is down', () => {
+test('a server that does not respond is down', () => {
   assert.equal(metricsText(undefined), '# TYPE mysql_up gauge\nmysql_up 0\n');
 });

@@ -33,7 +33,7 @@ function winner(reports: readonly (DataReport | undefined)[], lease: Partial<Lea
   return verdict.kind === 'begin' ? `new ${verdict.id}` : verdict.id;
 }
 
-test('with one bad volume the winner has every acknowledged write, and nobody is asked', () => {
+test('with one bad volume the winner has every acknowledged write, and no operator is needed', () => {
   const sequence = fc.integer({ min: 0, max: 60 });
   const bad = fc.oneof(
     fc.constant(EMPTY),
@@ -77,12 +77,12 @@ test('when both copies of the last writes may be gone, the operator decides', ()
   );
 });
 
-test('the unacknowledged end of a former primary does not outrank later writes', () => {
+test('the unacknowledged tail of a former primary does not outrank later writes', () => {
   const after = { primary: 'b', standby: null, position: '0-1-50' };
   assert.equal(winner([at(58, { epoch: 3 }), EMPTY, at(0, { position: '0-2-53' })], after), 'c');
 });
 
-test('a database is initialised only when every member is empty and nothing recalls it', () => {
+test('a database is initialized only when every member is empty and there is no record of it', () => {
   assert.equal(winner([EMPTY, EMPTY, EMPTY], NO_LEASE), 'new a');
   assert.equal(winner([EMPTY, EMPTY, undefined], NO_LEASE), 'ask');
   assert.equal(winner([EMPTY, at(70), at(70)], NO_LEASE), 'ask');
@@ -91,7 +91,7 @@ test('a database is initialised only when every member is empty and nothing reca
   assert.equal(winner([{ hasData: true, position: null }, undefined, undefined], NO_LEASE), 'new a');
 });
 
-test('a lease that is lost, older or foreign is not believed', () => {
+test('a lost, outdated or foreign lease is not trusted', () => {
   assert.equal(winner([at(69), at(70), at(60)], NO_LEASE), 'b');
   const later = at(0, { position: '0-3-90', epoch: 5 });
   assert.equal(winner([at(70), at(70), later]), 'c');
@@ -103,7 +103,7 @@ test('a table that is broken on every member does not stop the database', () => 
   assert.equal(winner([0, 1, 2].map(() => at(70, { damage: 'the table t cannot be read' }))), 'a');
 });
 
-test('the question lists every position and the command', () => {
+test('the message for the operator lists every position and the command', () => {
   const text = blockedText(
     { kind: 'ask', why: 'why' },
     membersOf([EMPTY, undefined, at(70, { history: 'other' })]),
@@ -112,7 +112,7 @@ test('the question lists every position and the command', () => {
   assert.match(text, /a: empty; b: does not respond; c: 0-1-70, from another database.*switchover --to ID$/);
 });
 
-test('members that were left behind when a single server went on do not keep it from becoming several again', () => {
+test('stale members from before a single-server period do not block a return to several servers', () => {
   const reports = [{ hasData: true, position: null }, at(70, { epoch: 9 }), at(70, { epoch: 9 })];
   assert.equal(winner(reports, NO_LEASE), 'new a');
   const opening = {

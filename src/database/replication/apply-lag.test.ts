@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApplyLag } from './apply-lag.ts';
 
-test('the lag counts from when the oldest transaction that is not applied was received', () => {
+test('the lag counts from when the oldest unapplied transaction was received', () => {
   const lag = new ApplyLag();
   assert.equal(lag.note({ received: 11, applied: 10 }, 0), 0);
   assert.equal(lag.note({ received: 40, applied: 10 }, 9_000), 9);

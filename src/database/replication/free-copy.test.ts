@@ -7,11 +7,11 @@ const FOLLOWER = { id: 2, user: 'shop', state: 'Commit' };
 const COPY = { id: 3, user: 'admin', state: 'Waiting for backup lock' };
 const AGENT = { id: 4, user: 'admin', state: 'Filling schema table' };
 
-test('whoever waits for the acknowledgement of a group is ended after the others of it', () => {
+test('the leader of a commit group is killed after its followers', () => {
   assert.deepEqual(inTheWay([LEADER, FOLLOWER, COPY, AGENT], 'admin'), [2, 1]);
 });
 
-test('nobody is ended unless a copy and a write both wait', () => {
+test('no connection is killed unless both a clone and a write are waiting', () => {
   assert.deepEqual(inTheWay([LEADER, FOLLOWER], 'admin'), []);
   assert.deepEqual(inTheWay([FOLLOWER, COPY], 'admin'), []);
 });

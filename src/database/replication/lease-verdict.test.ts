@@ -9,29 +9,29 @@ const OUTDATED = { isOutdated: true };
 const pods = (count: number): string[] => Array.from({ length: count }, (_, n) => `db-${n}`);
 const by = (primary: string | null): Lease => ({ ...NO_LEASE, epoch: 3, primary, state: 'active' });
 
-/** Of three servers that there are. */
+/** Returns the decision for a database that currently has three servers. */
 function verdict(wanted: number, facts: Partial<LeaseFacts>): LeaseVerdict {
   const there = { running: 'members', present: pods(3), replicas: 3, lease: undefined } as const;
   return leaseVerdict({ wanted: pods(wanted), ...there, ...facts });
 }
 
-test('servers that have not met yet may become anything', () => {
+test('servers without a lease may change to any topology', () => {
   for (const lease of [undefined, NO_LEASE])
     for (const running of ['alone', 'members', 'none'] as const)
       assert.deepEqual(verdict(3, { running, lease }), FINE);
 });
 
-test('a server that has worked alone has more than an older lease knows of, so the lease goes first', () => {
+test('a single server has more writes than an older lease covers, so the lease is deleted first', () => {
   for (const count of [1, 3])
     assert.deepEqual(verdict(count, { running: 'alone', present: pods(1), lease: by('db-1') }), OUTDATED);
 });
 
-test('members go on by their lease, also where the App was removed and is there again', () => {
+test('members continue with their lease, even after the App was deleted and recreated', () => {
   for (const running of ['members', 'none'] as const)
     for (const primary of ['db-2', null]) assert.deepEqual(verdict(3, { running, lease: by(primary) }), FINE);
 });
 
-test('a server that is to go hands over first, and is asked once', () => {
+test('a primary that is being removed switches over first, and that is requested once', () => {
   for (const count of [1, 2]) {
     const { successor, problem = '', isOutdated } = verdict(count, { lease: by('db-2') });
     assert.deepEqual([successor, isOutdated], ['db-0', false]);
@@ -41,7 +41,7 @@ test('a server that is to go hands over first, and is asked once', () => {
   }
 });
 
-test('one of several goes on alone once all others have ended, so that nobody takes over from it', () => {
+test('a member becomes a single server only after all others have stopped, so that none can take over', () => {
   const lease = by('db-0');
   assert.match(
     verdict(1, { lease: { ...lease, state: 'promoting' } }).problem ?? '',
@@ -52,7 +52,7 @@ test('one of several goes on alone once all others have ended, so that nobody ta
   assert.deepEqual(verdict(1, { lease, replicas: 1, present: pods(1) }), OUTDATED);
 });
 
-test('what is there without a server goes on only where the latest data is', () => {
+test('a stopped database restarts only with the server that has the latest data', () => {
   const gone = { running: 'none', present: [], replicas: 0 } as const;
   assert.deepEqual(verdict(1, { ...gone, lease: by('db-0') }), OUTDATED);
   for (const count of [1, 2])

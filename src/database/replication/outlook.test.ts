@@ -5,7 +5,7 @@ import { outlook } from './outlook.ts';
 
 const lease: Lease = { ...NO_LEASE, primary: 'a', state: 'active', epoch: 3 };
 
-test('only with a standby is somebody there to take over', () => {
+test('a failover is possible only with a standby', () => {
   assert.deepEqual(outlook('replication', { ...lease, standby: { id: 'b', life: 'x' } }), {
     sentence:
       'If a failed now, b would take over: it has every write that was acknowledged. A failover would take about 2 s.',
@@ -16,7 +16,7 @@ test('only with a standby is somebody there to take over', () => {
     assert.equal(outlook('replication', other).isSafe, false);
 });
 
-test('without a standby it is said whether writes wait or are made alone', () => {
+test('without a standby it says whether writes wait or go to the primary alone', () => {
   assert.match(outlook('replication', lease).sentence, /each write waits until a replica has it/);
   assert.match(outlook('replication', { ...lease, alone: true }).sentence, /stored only on a\b/);
   assert.doesNotMatch(outlook('galera', lease).sentence, /each write waits/);

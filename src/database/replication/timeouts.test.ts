@@ -15,7 +15,7 @@ test('the timeout doubles with each failover that has not helped, and with the s
   assert.equal(timeoutsFor(60_000, 9, 9_000).current, 60_000);
 });
 
-test('a single freeze is no overload, and an overload is forgotten after it has ended', () => {
+test('a single freeze is not an overload, and an overload is forgotten after it ends', () => {
   const delay = new SchedulingDelay();
   delay.note(6_000, 0);
   assert.equal(delay.recent, 0);

@@ -7,7 +7,7 @@ const event = (at: number, what: string): string[] => [
   `#261225 18:00:00 server id 1  end_log_pos ${at + 42} CRC32 0x5c1a2b3d \t${what}`,
 ];
 
-/** As mariadb-binlog prints them, 100 bytes each; `*` behind a GTID makes it a heartbeat. */
+/** Formats events as mariadb-binlog does, with 100 bytes each. A `*` after a GTID makes it a heartbeat. */
 function printed(log: string): string[] {
   return log
     .split(' ')
@@ -21,23 +21,23 @@ function printed(log: string): string[] {
     ]);
 }
 
-/** Of the log of server 1. */
+/** Returns the errant tail of server 1's log. */
 async function endOf(log: string, logged: string): Promise<unknown[]> {
   const { first, count, isWhole } = await unsharedEnd(transactionsIn(printed(log)), { serverId: 1, logged });
   return [first?.gtid, first?.offset, count, isWhole];
 }
 
-test('what a former primary wrote after the last write that reached the next one is found, without its heartbeats', async () => {
+test("a former primary's writes that never reached the next primary are found, without its heartbeats", async () => {
   assert.deepEqual(await endOf('0-1-9 0-1-10 0-1-11* 0-1-12', '0-1-9,0-2-40'), ['0-1-10', 100, 2, false]);
   assert.deepEqual(await endOf('0-1-9 0-1-10*', '0-1-9,0-2-40'), ['0-1-10', 100, 0, false]);
 });
 
-test('a write at a replica is found, also where another replica has got it from there', async () => {
+test('a write on a replica is found, even if another replica has replicated it', async () => {
   assert.deepEqual(await endOf('0-2-7 0-1-8', '0-2-30'), ['0-1-8', 100, 1, false]);
   assert.deepEqual(await endOf('0-2-7 0-3-8', '0-3-2,0-2-30'), ['0-3-8', 100, 1, false]);
 });
 
-test('a server that is only behind has nothing of its own, also where the other one has forgotten who wrote', async () => {
+test('a server that is only behind has no errant transactions, even if the other one no longer knows the writer', async () => {
   assert.deepEqual(await endOf('0-1-6 0-2-7', '0-1-6,0-2-30'), [undefined, undefined, 0, false]);
   assert.deepEqual(await endOf('0-1-6 0-2-7', '0-3-900'), [undefined, undefined, 0, false]);
 });

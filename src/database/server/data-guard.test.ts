@@ -39,14 +39,14 @@ test('the epoch rises at a start, with writes and at a stop, and not while the s
   assert.deepEqual((await storedData(folder)).stamp, world.record);
 });
 
-test('a record without a history takes any data, but no empty directory', async (t) => {
+test('a record without a history accepts any data, but not an empty directory', async (t) => {
   const { data, guard } = await guarded(t, EXISTED);
   assert.equal(await guard.check(), true);
   await rm(data, { recursive: true });
   assert.equal(await guard.check(), false);
 });
 
-test('a member goes on alone with the stamp of its lease, or without any stamp if it has that history', async (t) => {
+test("a member becomes a single server with its lease's stamp, or without a stamp if it has that history", async (t) => {
   const record = { history: 'h', epoch: 3, isSingle: false };
   const { folder, world, guard } = await guarded(t, record);
   assert.equal(await guard.check(), false);

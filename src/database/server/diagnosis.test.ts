@@ -52,7 +52,7 @@ const cases: readonly (readonly [cause: RegExp, words: string, log: string])[] =
   ],
 ];
 
-test('the cause is told with the words that show it', () => {
+test('the cause is reported with the log line that shows it', () => {
   for (const [cause, words, log] of cases) {
     const told = diagnose({ code: 1, signal: null, log });
     assert.match(told, cause);
@@ -61,7 +61,7 @@ test('the cause is told with the words that show it', () => {
   }
 });
 
-test('what is not known is told in its own words, or by how it ended', () => {
+test('an unknown cause is reported with its own log line, or with the exit status', () => {
   const log = '2026-11-23  1:53:05 0 [ERROR] Something new\n2026-11-23  1:53:05 0 [ERROR] Aborting\n';
   assert.equal(
     diagnose({ code: 7, signal: null, log }),
@@ -79,7 +79,7 @@ test('a volume is nearly full when little is left, both in bytes and as a share'
   assert.match(volumeProblem({ size: gigabyte, free: 0 }) ?? '', /0 of 1024 MiB are free/);
 });
 
-test('a log of writes that cannot be cut is not taken for a lack of memory', () => {
+test('a binary log that cannot be truncated is not mistaken for a lack of memory', () => {
   const log = `0 [ERROR] Cannot truncate the binary log to file:./binlog.000001 pos:337810 as unsafe statement is found
 0 [ERROR] Crash recovery failed. Either correct the problem (if it's, for example, out of memory error) and restart`;
   assert.ok(diagnose({ code: 1, signal: null, log }).includes(CANNOT_TAKE_BACK));

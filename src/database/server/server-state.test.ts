@@ -5,13 +5,13 @@ import { failuresAfter, RESTART_BACKOFF, STABLE_AFTER } from '../../base/backoff
 import type { ServerLife } from './server-process.ts';
 import { serverState, type ServerState } from './server-state.ts';
 
-test('what runs is as it answers, and never to be started', () => {
+test('a running server has the state of its last probe, and is never due for a start', () => {
   const answers: ServerState[] = [{ state: 'ready' }, { state: 'unready', problem: 'no answer' }];
   for (const answer of answers) assert.deepEqual(serverState({ failures: 5 }, answer, 0), answer);
   assert.deepEqual(serverState({ failures: 0 }, undefined, 0), { state: 'starting' });
 });
 
-test('one that never ran is to be started, one that has just died again is called failed', () => {
+test('a server that never ran is due for a start, and one that has died again is failed', () => {
   assert.deepEqual(serverState(undefined, undefined, 0), { state: 'absent' });
   const life: ServerLife = { failures: 2, exitedAt: 0, exit: 'the volume is full' };
   const failed = { state: 'failed', problem: 'the volume is full', startsIn: 900 };
@@ -19,10 +19,10 @@ test('one that never ran is to be started, one that has just died again is calle
   assert.equal(serverState(life, { state: 'ready' }, 1_000).state, 'absent');
 });
 
-/** How long each life lasts from its first answer, if it answers. */
+/** The duration of each run after its first response, if it responds. */
 const lives = fc.array(fc.option(fc.nat(2 * STABLE_AFTER), { nil: undefined }), { maxLength: 30 });
 
-test('whatever it dies of, it is started again: at once after a stable life, else later each time, never too late', () => {
+test('a server is always restarted: at once after a stable run, and otherwise with a bounded backoff', () => {
   fc.assert(
     fc.property(lives, (lasted) => {
       let [now, failures, before] = [0, 0, 0];

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { UserError } from '../../base/errors.ts';
 import { claimData, compareSeries, parseVersion } from './server-version.ts';
 
-test('a version is found in what MariaDB says, and a series is compared as numbers', () => {
+test("a version is found in MariaDB's output, and series are compared numerically", () => {
   assert.equal(parseVersion('10.11.19-MariaDB-0+deb12u1'), '10.11.19');
   assert.equal(parseVersion('what'), undefined);
   assert.ok(compareSeries('10.11.2', '10.6.20') > 0);
@@ -14,7 +14,7 @@ test('a version is found in what MariaDB says, and a series is compared as numbe
   assert.equal(compareSeries('10.11.2', '10.11.19'), 0);
 });
 
-test('a newer series keeps an older one out, whoever noted it', async () => {
+test('a newer series blocks an older one, whichever program recorded it', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'holdfast-version-'));
   const keepsOut = (error: unknown): boolean => error instanceof UserError && /11\.4/.test(error.message);
   try {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ServerState } from './server-state.ts';
 import { ServerWatch } from './server-watch.ts';
 
-/** A server whose answers the test gives. */
+/** A server whose probe results the test supplies. */
 class Asked {
   readonly #end = new AbortController();
   #questions: ((answer: ServerState | undefined) => void)[] = [];
@@ -18,7 +18,7 @@ class Asked {
     while (this.#questions.length === 0) await new Promise(setImmediate);
   }
 
-  /** Answers the next question, once it is asked. */
+  /** Responds to the next probe, once it arrives. */
   async answer(answer: ServerState | undefined): Promise<void> {
     await this.question();
     this.#questions.shift()?.(answer);
@@ -30,7 +30,7 @@ class Asked {
   }
 }
 
-test('it starts until it answers, and its problem is told', async () => {
+test('a server is starting until it responds, and its problem is reported', async () => {
   const asked = new Asked();
   assert.deepEqual(asked.watch.state, { state: 'starting' });
   await asked.answer({ state: 'unready', problem: 'refused' });
@@ -41,7 +41,7 @@ test('it starts until it answers, and its problem is told', async () => {
   asked.end();
 });
 
-test('when something else is wanted, only what it says after that counts', async () => {
+test('after the desired settings change, only later probes count', async () => {
   const asked = new Asked();
   await asked.answer({ state: 'ready' });
   assert.deepEqual(asked.watch.state, { state: 'ready' });
@@ -56,7 +56,7 @@ test('when something else is wanted, only what it says after that counts', async
   asked.end();
 });
 
-test('it waits when there is nobody to ask, until it begins anew', async () => {
+test('probing pauses while no server runs, until the watch is reset', async () => {
   const asked = new Asked();
   await asked.answer(undefined);
   assert.equal(asked.changes, 0);

@@ -13,7 +13,7 @@ test('a topology change is refused for another engine, and for a missing key onl
       assert.match(changeRefusal([table('a`b', engine)], topology) ?? '', /ALTER TABLE `a``b` ENGINE=InnoDB/);
 });
 
-test('a replica warns only of rows that it may be alone in having', () => {
+test('a replica warns only about rows that no other server may have', () => {
   const tables = [table('visits', 'InnoDB', false), table('orders', 'MyISAM')];
   const lost = (topology: 'replication' | 'galera', isPrimary: boolean): boolean[] =>
     tableWarnings(tables, { topology, isPrimary }).map(warnsOfLostRows);
@@ -23,7 +23,7 @@ test('a replica warns only of rows that it may be alone in having', () => {
   assert.deepEqual(lost('galera', false), [true]);
 });
 
-test('many warnings are cut short, and those of lost rows are kept', () => {
+test('a long list of warnings is truncated, and those about lost rows are kept', () => {
   const keyless = Array.from({ length: 30 }, (_, n) => table(`t${n}`, 'InnoDB', false));
   const warnings = tableWarnings([...keyless, table('z', 'Aria')], { topology: 'galera', isPrimary: true });
   assert.match(warnings[0] ?? '', /`z`/);

@@ -4,7 +4,7 @@ import { installedZones } from './installed-zones.ts';
 import { offsetChanges } from './offset-changes.ts';
 import { timeZoneTables } from './zone-tables.ts';
 
-test('a time zone changes its offset to the second', () => {
+test('offset changes are found to the second', () => {
   const changes = offsetChanges('Europe/Berlin');
   const summer = Date.parse('2024-03-31T01:00:00Z') / 1_000;
   const winter = Date.parse('2024-10-27T01:00:00Z') / 1_000;
@@ -18,7 +18,7 @@ test('a time zone changes its offset to the second', () => {
   assert.deepEqual(offsetChanges('Asia/Kolkata'), [{ at: -(2 ** 31), offset: 19_800 }]);
 });
 
-test('the tables of a server get a row for each', () => {
+test("the server's tables get a row for each zone and change", () => {
   assert.deepEqual(timeZoneTables([{ names: ['UTC', 'Zulu'], changes: offsetChanges('UTC') }]), [
     "INSERT INTO time_zone VALUES (1,'N');",
     "INSERT INTO time_zone_name VALUES ('UTC',1),\n('Zulu',1);",
@@ -27,7 +27,7 @@ test('the tables of a server get a row for each', () => {
   ]);
 });
 
-test('the files of the system say the same as this process knows, and no change is told twice', async () => {
+test("the system's zone files agree with Node's data, and no change is listed twice", async () => {
   const zones = await installedZones();
   for (const name of ['Europe/Berlin', 'America/New_York', 'Asia/Kolkata', 'UTC']) {
     const [zone, ...others] = zones.filter(({ names }) => names.includes(name));

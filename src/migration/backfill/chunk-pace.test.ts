@@ -13,7 +13,7 @@ test('chunks grow while they are short, up to what the file allows', () => {
   assert.deepEqual(firstPace(7), { rows: 7 });
 });
 
-/** How many rows chunks come to have where each takes `fixed` ms, and `each` ms a row. */
+/** Returns the chunk sizes when each chunk takes `fixed` ms plus `each` ms per row. */
 function settled(fixed: number, each: number, chunks = 60): number[] {
   let pace = firstPace(1_000);
   const rows: number[] = [];
@@ -24,12 +24,12 @@ function settled(fixed: number, each: number, chunks = 60): number[] {
   return rows.slice(-10);
 }
 
-test('where every transaction takes long, chunks do not shrink for that', () => {
+test('chunks do not shrink just because every transaction is slow', () => {
   assert.deepEqual(new Set(settled(100, 0)), new Set([1_000]));
   assert.ok(Math.min(...settled(60, 0.1)) >= 100);
 });
 
-test('where rows take long, a chunk has few of them, and one at least', () => {
+test('slow rows make chunks small, but never smaller than one row', () => {
   for (const [fixed, each] of [
     [0, 10],
     [60, 10],
@@ -45,12 +45,12 @@ test('a chunk that was long or blocked makes the next one smaller, down to one r
   assert.deepEqual(slower({ rows: 1 }), { rows: 1 });
 });
 
-test('the migrator rests as long as a chunk took, but not for ever', () => {
+test('the migrator pauses for as long as a chunk took, up to a limit', () => {
   assert.equal(pauseAfter(20.4), 20);
   assert.equal(pauseAfter(60_000), 2_000);
 });
 
-test('it rests longer, the more statements of others run at once', () => {
+test('the pause grows with the number of other running statements', () => {
   assert.equal(pauseAfter(20, 0.5), 30);
   assert.equal(pauseAfter(20, 10), 220);
   assert.equal(pauseAfter(20, 500), 2_000);

@@ -19,7 +19,7 @@ const progress: ChunkProgress = {
   ms: 60_000,
 };
 
-test('what remains is estimated at the pace so far, and never below nothing', () => {
+test('the remaining time is estimated at the current pace, and is never negative', () => {
   assert.deepEqual(backfillStatus(progress), { rows: 1_000, total: 4_000, remainingMs: 180_000 });
   assert.deepEqual(backfillStatus({ ...progress, rows: 5_000 }), {
     rows: 5_000,
@@ -29,7 +29,7 @@ test('what remains is estimated at the pace so far, and never below nothing', ()
   assert.deepEqual(backfillStatus({ ...progress, rows: 0 }), { rows: 0, total: 4_000 });
 });
 
-test('how far it is is told in a line', () => {
+test('progress is described in one line', () => {
   const told = (remainingMs: number): string => describeBackfill({ rows: 1, total: 2, remainingMs });
   assert.equal(describeBackfill({ rows: 0, total: 2 }), '0 of about 2 rows');
   assert.equal(told(1_500), '1 of about 2 rows, about 2 s left');
@@ -37,7 +37,7 @@ test('how far it is is told in a line', () => {
   assert.equal(told(36_000_000), '1 of about 2 rows, about 10 h left');
 });
 
-test('chunks count for the same statement, table and key only', () => {
+test('progress applies only to the same statement, table and key', () => {
   const statement: Statement = { index: 1, sql: 'x', line: 1, hash: 'h', repeatable: false, allowances: [] };
   const backfill = { table: 't', key: 'id', rows: 5 };
   assert.equal(isProgressOf(progress, statement, backfill), true);
@@ -46,7 +46,7 @@ test('chunks count for the same statement, table and key only', () => {
   assert.equal(isProgressOf(progress, statement, { ...backfill, table: 'u' }), false);
 });
 
-test('what the journal keeps is read again, and nothing else', () => {
+test('valid stored progress is parsed, and nothing else', () => {
   assert.deepEqual(parseProgress(JSON.stringify(progress)), progress);
   assert.equal(parseProgress('{"hash'), undefined);
 });

@@ -7,7 +7,7 @@ test('a backfill waits while many statements run', () => {
   assert.match(loadObstacle({ Threads_running: 26 }, undefined) ?? '', /26 statements are running/);
 });
 
-test('it waits when a node has slowed the cluster down since it looked last', () => {
+test('it waits when flow control has paused the cluster since the last check', () => {
   const paused = (ns: number): { wsrep_flow_control_paused_ns: number } => ({
     wsrep_flow_control_paused_ns: ns,
   });
@@ -16,7 +16,7 @@ test('it waits when a node has slowed the cluster down since it looked last', ()
   assert.match(loadObstacle(paused(8), paused(7)) ?? '', /a node of the cluster is behind/);
 });
 
-test('it waits while the redo log is nearly full, where the server tells', () => {
+test('it waits while the redo log is nearly full, if the server reports that', () => {
   assert.equal(loadObstacle({ Innodb_checkpoint_age: 80 }, undefined), undefined);
   const age = { Innodb_checkpoint_age: 95, Innodb_checkpoint_max_age: 100 };
   assert.equal(loadObstacle(age, undefined), undefined);
@@ -26,7 +26,7 @@ test('it waits while the redo log is nearly full, where the server tells', () =>
   assert.equal(loadObstacle(full, undefined, 10), undefined, 'a server at rest may leave it so');
 });
 
-test('one count alone says little of how much runs', () => {
+test('a single sample has little weight in the load estimate', () => {
   assert.equal(smoothed(undefined, 5), 5);
   assert.equal(smoothed(0, 5), 1);
   let mean = 0;

@@ -5,7 +5,7 @@ import { rewriteOf } from './advice.ts';
 const table = { kind: 'table', name: 'guests' };
 const mail = { ...table, column: 'mail' };
 
-test('what is dropped is to be dropped later, what is renamed is to keep its old name for a while', () => {
+test("the advice is to drop later, and to keep a renamed object's old name for a while", () => {
   const rule = 'breaks-statement';
   assert.match(rewriteOf({ rule, code: 1146, gone: [table] }), /leave the table.*contract/);
   assert.match(rewriteOf({ rule, code: 1146, gone: [{ ...table, successor: 'people' }] }), /RENAME TABLE/);
@@ -17,7 +17,7 @@ test('what is dropped is to be dropped later, what is renamed is to keep its old
   );
 });
 
-test('an error that is about no name is answered as such, whatever is gone', () => {
+test('an error that is not about a name gets its own advice, whatever was removed', () => {
   assert.match(
     rewriteOf({ rule: 'breaks-statement', code: 1364, gone: [mail] }),
     /default, or let it be NULL/,
@@ -26,13 +26,13 @@ test('an error that is about no name is answered as such, whatever is gone', () 
   assert.match(rewriteOf({ rule: 'changes-result', gone: [mail] }), /leave the column/);
 });
 
-test('a duplicate is answered by what made it one', () => {
+test('the advice for a duplicate depends on its cause', () => {
   const cause = { rule: 'refuses-values', code: 1062 } as const;
   assert.match(rewriteOf({ ...cause, hasNewKey: true }), /without UNIQUE first/);
   assert.match(rewriteOf({ ...cause, hasNewKey: false }), /collation/);
 });
 
-test('another default is to be given by the new version itself', () => {
+test('the advice for a changed default is that the new version supplies the value', () => {
   assert.match(rewriteOf({ rule: 'changes-effect', hasNewDefault: true }), /supply the value itself/);
   assert.match(rewriteOf({ rule: 'changes-effect' }), /expand first/);
 });

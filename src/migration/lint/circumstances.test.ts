@@ -12,7 +12,7 @@ function told(found: string, expected: string): unknown {
   return { hasNewKey, hasNewDefault };
 }
 
-test('a new unique key is told from one that was there', () => {
+test('a new unique key is distinguished from an existing one', () => {
   const key = 'UNIQUE KEY `by_id` (`id`)';
   assert.deepEqual(told(table(id), table(id, key)), { hasNewKey: true, hasNewDefault: false });
   assert.deepEqual(told(table(id, key), table('`id` bigint(20) NOT NULL', key)), {
@@ -21,7 +21,7 @@ test('a new unique key is told from one that was there', () => {
   });
 });
 
-test('another default is told from another type and from a new column', () => {
+test('a changed default is distinguished from a changed type and from a new column', () => {
   const isNew = (found: string, expected: string): unknown =>
     circumstancesOf([{ object: 'table t', found, expected }], []).hasNewDefault;
   assert.equal(isNew(table(id, points), table(id, points.replace("'0'", '(1 + 1)'))), true);
@@ -29,7 +29,7 @@ test('another default is told from another type and from a new column', () => {
   assert.equal(isNew(table(id), table(id, points)), false);
 });
 
-test('after another index the server may find the same rows in another way', () => {
+test('an index change counts as changing only query plans', () => {
   const other = (found: string, expected: string): boolean =>
     isOtherWay('x', [{ object: 'table t', found, expected }]);
   const key = 'KEY `by_points` (`points`)';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { complaintOf } from './complaint.ts';
 
-test('a complaint is about a name, whatever value is in its message', () => {
+test('an error signature has the name from the message, and ignores its values', () => {
   const about = (message: string): string => complaintOf(1, message).about;
   assert.equal(
     about("Duplicate entry 'a' for key 'by_mail'"),

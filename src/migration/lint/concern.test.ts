@@ -9,19 +9,19 @@ const table = (name: string, expected: string): { object: string; expected: stri
   found: '',
 });
 
-test('a write is concerned by its tables, by what refers to them, and by their triggers', () => {
+test('a write is affected by its tables, by tables that reference them, and by their triggers', () => {
   assert.equal(isConcerned(effect, [table('members', '')]), true);
   assert.equal(isConcerned(effect, [table('offers', '')]), false);
   assert.equal(isConcerned(effect, [table('offers', 'FOREIGN KEY (`m`) REFERENCES `members` (`id`)')]), true);
   assert.equal(isConcerned(effect, [{ object: 'trigger t', expected: 'EVENT_OBJECT_TABLE: members' }]), true);
 });
 
-test('a routine or view that is changed may concern every write, a new one none', () => {
+test('a changed routine or view may affect every write, and a new one none', () => {
   assert.equal(isConcerned(effect, [{ object: 'function f', expected: 'a', found: 'b' }]), true);
   assert.equal(isConcerned(effect, [{ object: 'view v', expected: 'a' }]), false);
 });
 
-test('a write that was seen to change nothing may be concerned by every table', () => {
+test('a write that was seen to change nothing may be affected by every table', () => {
   assert.equal(isConcerned([], [table('offers', '')]), true);
   assert.equal(isConcerned([], []), false);
 });

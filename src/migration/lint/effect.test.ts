@@ -5,7 +5,7 @@ import { comparableEffect, describeEffects, effectOf, type KnownTable } from './
 const members: KnownTable = { name: 'members', columns: ['id', 'name'], key: ['id'] };
 const log: KnownTable = { name: 'log', columns: ['text'], key: [] };
 
-test('new, changed and deleted rows are told apart by their keys', () => {
+test('inserted, updated and deleted rows are distinguished by their keys', () => {
   const before = [
     [
       { id: '1', name: 'a' },
@@ -46,7 +46,7 @@ test('columns that do not count are left out of a comparison', () => {
   );
 });
 
-test('two changes of one table are told apart by their values', () => {
+test('two changes to one table are distinguished by their values', () => {
   const change = (points: string | null): string =>
     JSON.stringify([
       'users',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { executeText, literal } from './execute-text.ts';
 
-test('a statement is given to the server with literals of the types of its parameters', () => {
+test("a statement is sent with literals of its parameters' types", () => {
   const text = executeText("SELECT '\\n' = ?, ?, ?", [
     { type: 'varchar', value: "it's \\ " },
     { type: 'decimal', value: '1.50' },
@@ -11,7 +11,7 @@ test('a statement is given to the server with literals of the types of its param
   assert.equal(text, "EXECUTE IMMEDIATE 'SELECT ''\\\\n'' = ?, ?, ?' USING 'it''s \\\\ ', 1.50, NULL");
 });
 
-test('what is no number is never given as one', () => {
+test('a value that is not a number is never sent as one', () => {
   assert.equal(literal({ type: 'int', value: '1; DROP TABLE t' }), "'1; DROP TABLE t'");
   assert.equal(literal({ type: 'blob', value: "x'" }), "'x'''");
   assert.equal(literal({ type: 'blob', value: 'ff00' }), "X'ff00'");

@@ -8,7 +8,7 @@ const int = (value: number): Parameter => ({ type: 'int', value });
 const others = (parameters: readonly Parameter[]): Parameter[][] =>
   parameters.flatMap((_, at) => [0, 7, 99].map((value) => parameters.with(at, int(value))));
 
-/** A table that refuses a row by the first value that is not among those that a column takes. */
+/** Simulates a table that rejects a row at the first value that its column does not accept. */
 function search(
   taken: readonly (readonly number[])[],
   code = 1062,
@@ -37,11 +37,11 @@ function search(
   return state;
 }
 
-test('one value after the other is changed until the server takes the row', async () => {
+test('values are changed one at a time until the server accepts the row', async () => {
   assert.deepEqual(await search([[7], [1], [99], [0, 99]]).find(), [7, 1, 99, 0]);
 });
 
-test('where nothing is taken the search ends', async () => {
+test('the search ends if nothing is accepted', async () => {
   const endless = search(Array.from({ length: 30 }, () => [7]));
   assert.equal(await endless.find(), undefined);
   assert.ok(endless.tries < 2_000);

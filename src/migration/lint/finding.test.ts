@@ -9,7 +9,7 @@ const step = (phase: string): Step =>
     statement: { line: 1, sql: 'x', allowances: [] },
   }) as unknown as Step;
 
-test('in a contract nobody is told to make a contract', () => {
+test('a contract migration is not advised to use a contract migration', () => {
   const found = { rule: 'breaks-statement', code: 1054 } as const;
   assert.match(findingOf(step('expand'), found).rewrite, /in a file with "-- holdfast: contract"/);
   assert.equal(findingOf(step('contract'), found).severity, 'warning');

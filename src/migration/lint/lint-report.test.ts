@@ -15,7 +15,7 @@ const finding: Finding = {
 };
 const report = { findings: [finding], unchecked: ['something'], statements: 2, tried: 1, untried: [] };
 
-test('a report tells place, rule, who uses it, and what to do instead', () => {
+test('a report has the location, the rule, the affected statements and the advice', () => {
   assert.deepEqual(describeReport(report), [
     'V2__x.sql:3: error breaks-statement: refused',
     '    DROP VIEW v',
@@ -27,7 +27,7 @@ test('a report tells place, rule, who uses it, and what to do instead', () => {
   ]);
 });
 
-test('an annotation stands on one line, whatever its text has', () => {
+test('an annotation is one line, whatever its text contains', () => {
   assert.deepEqual(githubAnnotations('db/migrations/', report), [
     "::error file=db/migrations/V2__x.sql,line=3,title=breaks-statement::refused%0Aby name (sent by shop, admin): 100%25 of table 'v' (until V2__x.sql:4 has run)%0Ainstead: leave no gap",
     '::notice title=not checked::something',
@@ -48,7 +48,7 @@ test('a recorded statement that could not be tried stands out', () => {
   ]);
 });
 
-test('what is wrong with the files is annotated at its place', () => {
+test('invalid files are annotated at their location', () => {
   const problems = [
     'V2__b.sql: has version 2, as V2__a.sql has',
     'V3__c.sql:7: differs\nhere',

@@ -4,7 +4,7 @@ import { lockAdvice } from './lock-advice.ts';
 
 const advice = (part: string, definition = ''): string => lockAdvice({ parts: [part], definition });
 
-test('what costs less in statements of its own is shown so', () => {
+test('changes that are cheaper as separate statements are shown that way', () => {
   const apart = ['ALTER TABLE shops ADD mark INT', 'ALTER TABLE shops ADD INDEX (mark)'];
   assert.match(
     lockAdvice({ parts: [], apart, definition: '' }),
@@ -12,7 +12,7 @@ test('what costs less in statements of its own is shown so', () => {
   );
 });
 
-test('each kind of change has an advice of its own', () => {
+test('each kind of change has its own advice', () => {
   assert.match(advice('ADD CONSTRAINT owner FOREIGN KEY (id) REFERENCES t (id)'), /foreign_key_checks = 0/);
   assert.match(advice('ADD CONSTRAINT positive CHECK (a > 0)'), /triggers/);
   assert.match(advice('ADD total INT AS (a + b) STORED'), /VIRTUAL/);
@@ -21,7 +21,7 @@ test('each kind of change has an advice of its own', () => {
   assert.match(advice('DROP PRIMARY KEY'), /a table of the new form/);
 });
 
-test('nobody is told to add a column who does', () => {
+test('a statement that adds a column is not advised to add a column', () => {
   assert.match(
     advice('ADD mark INT', '  FULLTEXT KEY `text` (`title`)'),
     /FULLTEXT index.*a table of its own/,

@@ -5,13 +5,13 @@ import { lockFinding } from './lock-finding.ts';
 const altered = ['big'];
 const sizes = new Map([['big', { rows: 5_000_000, bytes: 2 ** 30 }]]);
 
-test('an instant change is nothing to speak of, nor an index that is made while the application goes on', () => {
+test('an instant change has no finding, and neither has an online index build', () => {
   assert.equal(lockFinding({ algorithm: 'instant', blocksWrites: false }, { altered, sizes }), undefined);
   assert.equal(lockFinding({ algorithm: 'nocopy', blocksWrites: false }, { altered, sizes }), undefined);
   assert.equal(lockFinding({ blocksWrites: false }, { altered, sizes }), undefined);
 });
 
-test('a copy of a large table is an error with its time and disk, of a small one nothing', () => {
+test('copying a large table is an error with its time and disk use, and copying a small one is not', () => {
   const trial = { algorithm: 'copy', blocksWrites: true } as const;
   assert.deepEqual(lockFinding(trial, { altered, sizes }), {
     rule: 'copies-table',
@@ -22,13 +22,13 @@ test('a copy of a large table is an error with its time and disk, of a small one
   assert.equal(lockFinding(trial, { altered, sizes: new Map() }), undefined);
 });
 
-test('without a database the size is not known, and the finding a warning', () => {
+test('without a database the size is unknown, and the finding is a warning', () => {
   const found = lockFinding({ algorithm: 'nocopy', blocksWrites: true }, { altered });
   assert.equal(found?.rule, 'blocks-writes');
   assert.equal(found?.severity, 'warning');
 });
 
-test('on Galera whatever is not instant stops the writes of all nodes, which is an error', () => {
+test('on Galera any change that is not instant blocks writes on all nodes, which is an error', () => {
   const found = (algorithm: 'instant' | 'nocopy' | 'rebuild'): unknown =>
     lockFinding({ algorithm, blocksWrites: false }, { altered, sizes, stopsCluster: true });
   assert.equal(found('instant'), undefined);

@@ -7,7 +7,7 @@ function values(column: Partial<FillColumn> & Pick<FillColumn, 'type'>): unknown
   return [1, 2, 3].map((number) => madeUpValue(whole, number));
 }
 
-test('a value in a made-up row fits its type, and is another one in each row where it can be', () => {
+test('a synthetic value fits its type, and differs between rows where possible', () => {
   assert.deepEqual(values({ type: 'bigint' }), [1, 2, 3]);
   assert.deepEqual(values({ type: 'varchar', length: 10 }), ['x'.repeat(8), 'x'.repeat(10), 'xxxx']);
   assert.deepEqual(values({ type: 'enum', wholeType: "enum('a','b')" }), ['a', 'b', 'a']);
@@ -16,7 +16,7 @@ test('a value in a made-up row fits its type, and is another one in each row whe
   assert.deepEqual(values({ type: 'varbinary', length: 2 })[0], Buffer.from('aa'));
 });
 
-test('where a row may not have the same in two columns, they get different numbers', () => {
+test('columns that must differ within a row get different numbers', () => {
   const column = { name: 'a', type: 'int', wholeType: 'int(11)', length: null, isJson: false };
   assert.deepEqual(shiftedRow([column, column, column], 4), [4, 5, 1]);
 });

@@ -31,14 +31,14 @@ const difference = (...seen: Parameters<typeof differences>): Difference | undef
 
 const [a, b] = [{ name: 'a' }, { name: 'b' }];
 
-test('further columns, and another order where none was asked for, are tolerated', () => {
+test('additional columns are tolerated, and so is a different order without ORDER BY', () => {
   assert.equal(difference(compared, read([a, b]), read([b, a])), undefined);
   assert.equal(difference(compared, read([a]), read([{ name: 'a', more: 'x' }])), undefined);
   const ordered = { ...compared, isOrdered: true };
   assert.equal(difference(ordered, read([a, b]), read([b, a]))?.detail, 'returns the rows in another order');
 });
 
-test('a missing column and one of another kind are noticed without any rows', () => {
+test('a missing column and a changed column type are detected without any rows', () => {
   assert.equal(difference(compared, read([], 'date'), read([], 'datetime'))?.how, 'rows');
   assert.match(
     difference(compared, read([a]), read([{ other: 'a' }]))?.detail ?? '',
@@ -46,13 +46,13 @@ test('a missing column and one of another kind are noticed without any rows', ()
   );
 });
 
-test('more rows are told apart from other rows', () => {
+test('additional rows are distinguished from different rows', () => {
   assert.equal(difference(compared, read([a]), read([a, b]))?.isMore, true);
   assert.equal(difference(compared, read([a]), read([b, b]))?.isMore, false);
   assert.equal(difference(compared, read([a, b]), read([a]))?.isMore, false);
 });
 
-test('a write is noticed by what it leaves behind, in columns that can still be read', () => {
+test('a changed write is detected by its effect on the columns that can still be read', () => {
   const before = wrote({ id: '1', name: 'a', gone: 'x' });
   assert.equal(difference(compared, before, wrote({ id: '1', name: 'a' })), undefined);
   assert.equal(difference(compared, before, wrote({ id: '1', name: 'b' }))?.how, 'effect');
@@ -66,7 +66,7 @@ test('what differs between two runs on the same schema is not compared', () => {
   assert.equal(difference({ ...compared, unstable }, before, wrote({ id: '9', name: 'a' })), undefined);
 });
 
-test('errors and new warnings are noticed, warnings of before are not', () => {
+test('errors and new warnings are detected, and earlier warnings are not', () => {
   const refused = { kind: 'refused', code: 1054, message: 'Unknown column' } as const;
   assert.deepEqual(difference(compared, read([a]), refused), {
     how: 'error',

@@ -20,7 +20,7 @@ test('a recording has statements with typed values, and rows', () => {
   });
 });
 
-test('every line that is wrong is told with its place', () => {
+test('every invalid line is reported with its location', () => {
   const text = `SELECT 1
 {"statement": "SELECT ?", "parameters": [{"type": "number", "value": 1}]}
 {"rows": "t", "columns": ["a", "b"], "values": [[1]]}`;
@@ -38,7 +38,7 @@ test('a statement without a name is known by its text on one line', () => {
 const select = { statement: 'SELECT ?', parameters: [{ type: 'int' as const, value: 1 }] };
 const rows = [{ rows: 't', columns: ['a'], values: [[1]] }];
 
-test('a recording that was written is read as it was, whatever the order of its statements', () => {
+test('a recording survives a round trip, whatever the order of its statements', () => {
   const insert = { name: 'new', statement: 'INSERT INTO t VALUES (1)', parameters: [], seen: ['shop'] };
   const one: Recording = { statements: [insert, select], rows };
   const other: Recording = { statements: [select, insert], rows };
@@ -49,7 +49,7 @@ test('a recording that was written is read as it was, whatever the order of its 
   assert.deepEqual(recordingText(read), recordingText(one));
 });
 
-test('two recordings together have each statement once, its name, and all who send it', () => {
+test('merged recordings have each statement once, with its name and all its senders', () => {
   const merged = mergedRecordings(
     { statements: [{ ...select, name: 'one', seen: ['b'] }], rows },
     {

@@ -11,20 +11,20 @@ const change = (action: 'insert' | 'update' | 'delete', table = 't'): Effect[num
 });
 const [added, changed, removed] = [change('insert'), change('update'), change('delete')];
 
-test('other rows are excused where a migration only adds some', () => {
+test('different rows are tolerated if a migration only inserts', () => {
   assert.equal(isExcused(rowChangesOf([added, added], []), []), true);
   assert.equal(isExcused(rowChangesOf([added, changed], []), []), false);
   assert.equal(isExcused(rowChangesOf([], ['t']), [removed]), false);
 });
 
-test('rows that are taken away are missed, but not by who deletes them', () => {
+test('deleted rows are reported, except for a statement that deletes them too', () => {
   const removing = rowChangesOf([removed], []);
   assert.equal(isExcused(removing, []), false);
   assert.equal(isExcused(removing, [changed]), false);
   assert.equal(isExcused(removing, [removed]), true);
 });
 
-test('only rows of tables without any others are made up', () => {
+test('only otherwise empty tables count as synthetic', () => {
   assert.equal(rowChangesOf([removed], ['t']).isMadeUp, true);
   assert.equal(rowChangesOf([removed, change('delete', 'u')], ['t']).isMadeUp, false);
 });

@@ -20,7 +20,7 @@ const view = (name: string, definition: string): [string, string] => [
 const gone = (before: [string, string][], after: [string, string][]): string[] =>
   goneNames(schemaNames(new Map(before)), schemaNames(new Map(after))).map(describeGone);
 
-test('dropped and renamed tables and columns are told apart', () => {
+test('dropped and renamed tables and columns are distinguished', () => {
   const guests = table('guests', id, '`mail` varchar(99) DEFAULT NULL', '`Phone` text DEFAULT NULL');
   assert.deepEqual(gone([guests], []), ['the table guests is gone']);
   assert.deepEqual(gone([guests], [[`table people`, guests[1].replace('guests', 'people')]]), [
@@ -35,7 +35,7 @@ test('dropped and renamed tables and columns are told apart', () => {
   ]);
 });
 
-test('a view that takes the place of a table has its columns, and none of the queries inside it', () => {
+test('a view that replaces a table has its own columns, and not those of its subqueries', () => {
   const guests = table('guests', id, '`mail` varchar(99) DEFAULT NULL');
   const select =
     'select `p`.`id` AS `id`,(select max(`x`.`a`) AS `inner` from `x`) AS `mail` from (select 1 AS `other`) `p`';

@@ -6,7 +6,7 @@ import { preparationOf, rowsBefore, withoutReferrers, withRoom } from './sent-st
 const tables = ['users', 'orders', 'posts'].map((name) => ({ name, columns: ['id'], key: ['id'] }));
 const sent = { statement: 'DELETE FROM `Users` WHERE id = 1', parameters: [] };
 
-test('room is made in the tables that a statement names', () => {
+test('the tables that a statement names are emptied', () => {
   assert.deepEqual(withRoom(sent, tables), [{ ...sent, emptied: ['users'] }]);
   assert.deepEqual(
     rowsBefore({ ...sent, emptied: ['users'] }, { tables, rows: [[{ id: '1' }], [{ id: '2' }], []] }),
@@ -14,7 +14,7 @@ test('room is made in the tables that a statement names', () => {
   );
 });
 
-test('rows that refer to what is to go are taken away, one table after the other', () => {
+test('referencing rows are deleted, one table at a time', () => {
   const refused = (table: string): ReturnType<typeof complaintOf> =>
     complaintOf(
       1451,
@@ -27,7 +27,7 @@ test('rows that refer to what is to go are taken away, one table after the other
   assert.equal(withoutReferrers(sent, complaintOf(1062, 'Duplicate entry'), tables), undefined);
 });
 
-test('the last number that the server gave is always the same', () => {
+test('the last insert id is always the same', () => {
   assert.deepEqual(preparationOf({ statement: 'SELECT LAST_INSERT_ID()', parameters: [] }), [
     'SET last_insert_id = 1',
   ]);

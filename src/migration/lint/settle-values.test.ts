@@ -6,7 +6,7 @@ import { otherParameters, presentParameters } from './settle-values.ts';
 const unknown: Parameter = { type: 'unknown', value: null };
 const known: Parameter = { type: 'int', value: 7 };
 
-test('for values that were not seen every combination of likely ones is tried, the others stay', () => {
+test('every combination of likely values is tried for unknown parameters, and the others are kept', () => {
   const tried = otherParameters([unknown, known, unknown]);
   assert.equal(tried.length, 16);
   assert.equal(new Set(tried.map((parameters) => JSON.stringify(parameters))).size, 16);
@@ -16,18 +16,18 @@ test('for values that were not seen every combination of likely ones is tried, t
   }
 });
 
-test('for many of them the number of tries stays small', () => {
+test('with many unknown parameters the number of attempts stays small', () => {
   assert.ok(otherParameters(Array.from({ length: 40 }, () => unknown)).length < 1_000);
 });
 
-test('for known values others of their types are tried, one at a time', () => {
+test('for known parameters other values of their types are tried, one at a time', () => {
   const tried = otherParameters([known, known]);
   assert.ok(tried.length > 50);
   for (const parameters of tried)
     assert.ok(parameters.filter(({ value }) => value !== known.value).length <= 1);
 });
 
-test('values that are in the tables are tried where they fit by their type', () => {
+test('values from the tables are tried where their type fits', () => {
   const text: Parameter = { type: 'varchar', value: 'xxxx' };
   const date: Parameter = { type: 'date', value: '2020-01-20' };
   const rows = [

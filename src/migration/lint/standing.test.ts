@@ -24,7 +24,7 @@ function begin(done: Done): Standing {
   return standingOf({ recorded, isOrdered: false, isWrite: false, done, unstable, tried: [] });
 }
 
-/** What is found after each of the observations; the step of each is V2__x.sql:LINE, from 1. */
+/** Returns the findings after each observation. Each step is V2__x.sql:LINE, counting from 1. */
 function follow(
   standing: Standing,
   seen: readonly (Observation | { readonly data: Observation })[],
@@ -49,7 +49,7 @@ function follow(
 
 const asBefore = rows(['1', 'a', '2020']);
 
-test('a statement that deviates is compared with what it does from then on, so each deviation is found once', () => {
+test('a deviating statement is compared with its new behavior from then on, so each deviation is found once', () => {
   const other = rows(['1', 'a', '2020.000']);
   const missing = rows(['1', 'a']);
   assert.deepEqual(
@@ -58,21 +58,21 @@ test('a statement that deviates is compared with what it does from then on, so e
   );
 });
 
-test('what works again as before ends every deviation since', () => {
+test('restored behavior closes every deviation since then', () => {
   assert.deepEqual(follow(begin(asBefore), [rows(['2', 'a', '2020']), refused('mail'), asBefore]), [
     '1 rows until V2__x.sql:3',
     '2 error until V2__x.sql:3',
   ]);
 });
 
-test('a refusal ends where the statement works, also when it then does something else', () => {
+test('an error is closed once the statement works, even if it then behaves differently', () => {
   assert.deepEqual(follow(begin(asBefore), [refused('mail'), rows(['2', 'a', '2020'])]), [
     '1 error until V2__x.sql:2',
     '2 rows',
   ]);
 });
 
-test('rows that are added are tolerated, also where the statement was refused meanwhile', () => {
+test('inserted rows are tolerated, even if the statement was failing meanwhile', () => {
   const more = rows(['1', 'a', '2020'], ['2', 'b', '2021']);
   assert.deepEqual(follow(begin(asBefore), [{ data: more }, more]), []);
   assert.deepEqual(follow(begin(asBefore), [refused('v'), { data: refused('v') }, more]), [
@@ -81,12 +81,12 @@ test('rows that are added are tolerated, also where the statement was refused me
   assert.deepEqual(follow(begin(asBefore), [more]), ['1 rows']);
 });
 
-test('columns that came with the migration may go again', () => {
+test('columns that the migration added may be removed again', () => {
   assert.deepEqual(follow(begin(rows(['1', 'a'])), [rows(['1', 'a', '2020']), rows(['1', 'a'])]), []);
   assert.deepEqual(follow(begin(rows(['1', 'a'])), [rows(['2', 'a', '2020']), rows(['2', 'a'])]), ['1 rows']);
 });
 
-test('as many other rows are tolerated where the server may find them in another way, and no more or fewer', () => {
+test('the same number of different rows is tolerated after a plan change, but not more or fewer', () => {
   const two = rows(['1', 'a', '2020'], ['2', 'b', '2021']);
   assert.deepEqual(follow(begin(asBefore), [rows(['2', 'b', '2021'])], true), []);
   assert.deepEqual(follow(begin(asBefore), [two], true), ['1 rows']);

@@ -22,12 +22,12 @@ test('a size goes with its table when that is renamed, rebuilt, or both', () => 
   assert.deepEqual(follow([['old', '7'], ['big', '8']]), { old: big, archive }); // oxfmt-ignore
 });
 
-test('a table that was emptied or made anew has no size', () => {
+test('a table that was emptied or recreated has no size', () => {
   const after = new Map([['big', '9']]);
   assert.equal(followSizes(sizes, { before, after, keepsRows: false }).get('big'), undefined);
 });
 
-test('a table is known by its name in SQL, whatever the engine writes', () => {
+test("InnoDB's internal name is converted to the SQL table name", () => {
   assert.equal(tableNameOf('big#P#p0'), 'big');
   assert.equal(tableNameOf('odd@0020name'), 'odd name');
   assert.deepEqual(writtenAnew(new Map([['big#P#p0', '1']]), new Map([['big#P#p0', '2']])), ['big']);

@@ -21,7 +21,7 @@ const step = (phase = 'expand'): Step =>
     statement: { line: 1, sql: 'x', allowances: [] },
   }) as unknown as Step;
 
-test('a name that the running version knows and that is gone at the end is a warning, but in a contract', () => {
+test('removing a name that the running version knows is a warning, except in a contract migration', () => {
   const after = guests(id);
   const lost = { names: lostNames({ known, changed: schemaDifference(after, known) }), unheard: [] };
   const [found] = lostFindings([{ ...lost, step: step() }], after);
@@ -31,11 +31,11 @@ test('a name that the running version knows and that is gone at the end is a war
   assert.deepEqual(lostFindings([{ ...lost, step: step() }], known), []);
 });
 
-test('what came with the migration may go again', () => {
+test('what the migration added may be removed again', () => {
   assert.deepEqual(lostNames({ known: guests(id), changed: schemaDifference(guests(id), known) }), []);
 });
 
-test('a statement that can not be tried breaks when it names what is gone', () => {
+test('a statement that cannot be replayed breaks if it uses a removed name', () => {
   const after = guests(id);
   const names = lostNames({ known, changed: schemaDifference(after, known) });
   const unheard = ['INSERT INTO guests (mail) VALUES (?)', 'SELECT id FROM guests'].map((statement) => ({
@@ -49,7 +49,7 @@ test('a statement that can not be tried breaks when it names what is gone', () =
   );
 });
 
-test('a column that needs a value is told, unless it has a default or a trigger gives one', () => {
+test('a required column is reported, unless it has a default or a trigger supplies one', () => {
   const required = (column: string, more: Schema = new Map()): string[] => {
     const after = new Map([...guests(id, mail, column), ...more]);
     return requiredColumns({ known, changed: schemaDifference(after, known) }, after);

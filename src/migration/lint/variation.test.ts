@@ -24,7 +24,7 @@ test('a statement without parameters is tried twice in one transaction', () => {
   assert.deepEqual(variations([]), [[[], []]]);
 });
 
-test('numbers lie on both sides of the ends of types, texts on both sides of usual lengths', () => {
+test('numbers cover both sides of type limits, and strings both sides of common lengths', () => {
   const sent = new Set(
     variations(parameters).flatMap((variation) => variation.flat().map(({ value }) => value)),
   );

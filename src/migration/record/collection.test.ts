@@ -21,7 +21,7 @@ function described(collection: Collection): unknown[] {
     ]);
 }
 
-test('a statement is kept once, with who sends it and the kinds of its values', () => {
+test('a statement is kept once, with its senders and the kinds of its values', () => {
   const collection = collect(
     ['shop', 'SELECT b FROM t WHERE a = 5'],
     ['admin', 'SELECT b FROM t WHERE a = 6'],
@@ -34,14 +34,14 @@ test('a statement is kept once, with who sends it and the kinds of its values', 
   ]);
 });
 
-test('values that were not seen are kept only when none were', () => {
+test('unknown values are kept only if no values were seen', () => {
   assert.deepEqual(described(collect(['shop', 'SELECT ?'], ['shop', "SELECT 'x'"])), [
     ['SELECT ?', ['varchar'], 'shop'],
   ]);
   assert.deepEqual(described(collect(['shop', 'SELECT ?'])), [['SELECT ?', ['unknown'], 'shop']]);
 });
 
-test("what neither reads nor writes rows, and what is about Holdfast's own tables, is left out", () => {
+test("statements that touch no rows, and those on Holdfast's own tables, are skipped", () => {
   const collection = collect(
     ['shop', 'SET @a = 1'],
     ['shop', 'COMMIT'],
@@ -54,7 +54,7 @@ test("what neither reads nor writes rows, and what is about Holdfast's own table
   assert.deepEqual(collection.counts, { seen: 4, others: 3, unclear: 1, beyond: 0 });
 });
 
-test('however many different ones there are, what is kept is bounded', () => {
+test('the collection is bounded, however many distinct statements there are', () => {
   const many = Array.from({ length: 2_100 }, (_, index) => ['shop', `SELECT a${index} FROM t`] as const);
   const collection = collect(...many);
   assert.equal(collection.statements().length, 2_000);

@@ -13,7 +13,7 @@ function statementsOf(follower: LogFollower, entries: readonly LogEntry[]): stri
   });
 }
 
-test('statements count when their connection is in the database just then', () => {
+test('statements count if their connection is using the database at the time', () => {
   const follower = new LogFollower({ database: 'app' });
   follower.know([
     { thread: 1, database: 'app' },
@@ -37,14 +37,14 @@ test('statements count when their connection is in the database just then', () =
   assert.deepEqual(statementsOf(follower, entries), ['shop: SELECT 1', 'shop: SELECT 3', 'shop: SELECT 4']);
 });
 
-test('what the log has told of a connection counts more than the list of processes', () => {
+test("the log's information about a connection overrides the process list", () => {
   const follower = new LogFollower({ database: 'app' });
   follower.follow(entry(1, 'Connect', 'shop@web on app using TCP/IP'));
   follower.know([{ thread: 1, database: 'other' }]);
   assert.deepEqual(statementsOf(follower, [entry(1, 'Query', 'SELECT 1')]), ['shop: SELECT 1']);
 });
 
-test('with accounts named, what others send does not count', () => {
+test("with a list of accounts, other accounts' statements do not count", () => {
   const follower = new LogFollower({ database: 'app', accounts: ['shop'] });
   follower.know([{ thread: 1, database: 'app' }]);
   const entries = [entry(1, 'Query', 'SELECT 1', 'admin'), entry(1, 'Query', 'SELECT 2')];

@@ -19,7 +19,7 @@ function shown(sql: string): Shown | undefined {
   return { statement: written(pieces, () => true), parameters };
 }
 
-test('each literal becomes a parameter of its kind, with a value that is made up', () => {
+test('each literal becomes a parameter of its kind, with a synthetic value', () => {
   assert.deepEqual(
     shown(
       "SELECT a1, `b 2`, t.c3 FROM t WHERE n = 'O''Brien\\'s' AND d >= '2024-05-06' AND at < \"2024-05-06 07:08:09.12\"" +
@@ -52,14 +52,14 @@ test('a time as the server logs it is one value', () => {
   });
 });
 
-test('of what the schema has words for, also of several together, its own words stay', () => {
+test('ENUM and SET members from the schema are kept, also in lists', () => {
   assert.deepEqual(
     shown("SELECT 1 FROM t WHERE a = 'OPEN,open' AND b = 'open,sesame'")?.parameters.slice(1),
     ['varchar Open,Open', 'varchar xxxxxxxx'],
   );
 });
 
-test('of several rows several are asked for, and none are left out', () => {
+test('a LIMIT of several rows stays several, and an OFFSET becomes zero', () => {
   const counts = (end: string): unknown => shown(`SELECT a FROM t LIMIT ${end}`)?.parameters;
   assert.deepEqual(counts('1'), ['int 1']);
   assert.deepEqual(counts('250'), ['int 10']);
@@ -67,14 +67,14 @@ test('of several rows several are asked for, and none are left out', () => {
   assert.deepEqual(counts('500, 250'), ['int 0', 'int 10']);
 });
 
-test('comments go, and what a statement looks like apart from its data stays', () => {
+test('comments are removed, and the statement keeps its form apart from the data', () => {
   assert.equal(
     shown('SELECT /* for anna */ a FROM t -- of anna\n WHERE b=? # anna\n')?.statement,
     'SELECT a FROM t WHERE b=?',
   );
 });
 
-test('lists behind IN and rows of an insert are made short, the arguments of a function are not', () => {
+test('IN lists and INSERT rows are shortened, but function arguments are not', () => {
   const lists = (sql: string): string | undefined => shown(sql)?.statement;
   assert.equal(lists('SELECT 1 FROM t WHERE a IN (1, 2, 3, 4, 5)'), 'SELECT ? FROM t WHERE a IN (?, ?, ?)');
   assert.equal(
@@ -84,7 +84,7 @@ test('lists behind IN and rows of an insert are made short, the arguments of a f
   assert.equal(lists('CALL p(1, 2, 3, 4, 5)'), 'CALL p(?, ?, ?, ?, ?)');
 });
 
-test('where the server takes no parameter the value itself stands, made up as well', () => {
+test('where the server accepts no parameter, a synthetic literal is used', () => {
   const pieces = normalise("SELECT CAST(a AS CHAR(20)) AS 'Anna' FROM t ORDER BY 2", reading) ?? [];
   assert.equal(
     written(pieces, () => false),
@@ -93,12 +93,12 @@ test('where the server takes no parameter the value itself stands, made up as we
   assert.deepEqual(mayBeParameters(pieces), [true, true, false]);
 });
 
-test('a statement whose quotes do not end is none', () => {
+test('a statement with unclosed quotes is discarded', () => {
   assert.equal(shown("SELECT 'O'Brien'"), undefined);
   assert.equal(shown('SELECT /*! 1 */'), undefined);
 });
 
-/** In every secret, and in no value that is made up. */
+/** This marker is in every secret, and in no synthetic value. */
 const mark = 'kqz';
 const secret = fc
   .tuple(fc.string({ unit: 'binary', maxLength: 20 }), fc.string({ unit: 'binary', maxLength: 20 }))
@@ -121,7 +121,7 @@ const place = fc.constantFrom(
   (text: string) => `a = '2024-01-01${escaped(text)}'`,
 );
 
-test('no secret comes out, wherever it stands', () => {
+test('no secret gets through, wherever it is', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(secret, place), { minLength: 1, maxLength: 6 }), (secrets) => {
       const conditions = secrets.map(([text, at]) => at(text)).join(' AND ');
@@ -138,7 +138,7 @@ test('no secret comes out, wherever it stands', () => {
   );
 });
 
-test('what stands for a text is one of a few forms, whatever the text is', () => {
+test('any string is replaced by one of a few forms', () => {
   const forms =
     /^(?:%?x*%?|1+|1\.10*|\{\}|\[\]|\$\.x|2020-01-20(?:[ T]03:14:08(?:\.1?2?3?4?5?6?)?(?:Z|\+00:00)?)?|03:14:08|0{8}-0{4}-4000-8000-0{11}1)$/;
   const texts = fc.oneof(fc.string({ unit: 'binary' }), fc.json(), fc.uuid(), fc.date().map(String));
@@ -149,7 +149,7 @@ test('what stands for a text is one of a few forms, whatever the text is', () =>
   );
 });
 
-test('what stands for a number is one of a few', () => {
+test('any number is replaced by one of a few values', () => {
   const numbers = fc.oneof(
     fc.nat().map(String),
     fc.bigInt({ min: 0n }).map(String),

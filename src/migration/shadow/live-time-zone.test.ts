@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { asked, zoneOf } from './live-time-zone.ts';
 
-/** In hours, at noon there. */
+/** Returns the UTC offset in hours at local noon. */
 function offsetIn(timeZone: string, time: string): number {
   const at = new Date(`${time.replace(' ', 'T')}Z`);
   const parts = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' }).formatToParts(at);
   return Number(/GMT([+-]\d+)/.exec(parts.at(-1)?.value ?? '')?.[1] ?? 0);
 }
 
-test('a time zone is recognised by what some times are there', () => {
+test('a time zone is recognized by how it converts sample times', () => {
   for (const zone of ['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Tokyo', 'Australia/Sydney']) {
     const offsets = asked.map((time) => offsetIn(zone, time));
     const seconds = asked.map((time, at) => Date.parse(`${time}Z`) / 1_000 - 3_600 * (offsets[at] ?? 0));
@@ -22,6 +22,6 @@ test('a time zone is recognised by what some times are there', () => {
   }
 });
 
-test('times that no time zone has had are taken for UTC', () => {
+test('times that match no time zone are treated as UTC', () => {
   assert.equal(zoneOf(asked.map(() => 0)), 'UTC');
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { timeZonesIn } from './named-time-zones.ts';
 
-test('time zones are found where a text of SQL names them', () => {
+test('time zones are found where SQL text names them', () => {
   const texts = [
     "SET time_zone = 'Europe/Berlin'",
     `SELECT CONVERT_TZ(a, "UTC", 'America/Argentina/Buenos_Aires')`,

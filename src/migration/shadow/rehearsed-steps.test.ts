@@ -5,7 +5,7 @@ import { RehearsedSteps } from './rehearsed-steps.ts';
 
 const step = (before: string): Rehearsed => ({ before, after: `${before}+`, isSingle: true, changes: [] });
 
-test('a step is waited for until the shadow has come to it', async () => {
+test('a step is awaited until the dry run has reached it', async () => {
   const steps = new RehearsedSteps([step('a')]);
   assert.equal((await steps.at(0))?.before, 'a');
   assert.equal(steps.known(2), undefined);
@@ -16,7 +16,7 @@ test('a step is waited for until the shadow has come to it', async () => {
   assert.equal(steps.known(1)?.before, 'b');
 });
 
-test('nobody waits for a step to which the shadow does not come', async () => {
+test('a step that the dry run never reaches is not awaited', async () => {
   const steps = new RehearsedSteps();
   const waiting = [steps.at(0), steps.at(1)];
   steps.add(step('a'));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { canShareFile } from './tablespace.ts';
 
-test('tables share a file unless an option asks for one of their own', () => {
+test('tables share a file unless an option needs a separate one', () => {
   assert.equal(canShareFile(['CREATE TABLE t (id INT) ROW_FORMAT=DYNAMIC', 'ALTER TABLE t FORCE']), true);
   for (const option of [
     'ROW_FORMAT = compressed',

@@ -12,12 +12,12 @@ function stamps(files: Readonly<Record<string, string>>): Stamps {
   };
 }
 
-test('a table whose definition is in no such file is looked for, also just after another one was made', () => {
+test('a table without a .frm file forces a full read, even just after another one was created', () => {
   const same = { before: stamps({ 'price.frm': 'a' }), after: stamps({ 'price.frm': 'a' }) };
   assert.equal(touchedBy(FOLDER, ['create_table'], same), undefined);
 });
 
-test('a table that is made is touched, and so is one that was made a moment before', () => {
+test('a newly created table is touched, and so is one that was created a moment before', () => {
   const made = {
     before: stamps({ 'price.frm': 'a' }),
     after: stamps({ 'price.frm': 'a', 'visit.frm': 'b' }),

@@ -11,7 +11,7 @@ function found(sql: string, ...changes: { object: string; expected?: string; fou
   return changesOfOthers(steps, (index) => ({ changes: changes.slice(index, index + 1) }), others);
 }
 
-test('a statement that drops or alters what belongs to others is told once, with its place', () => {
+test("a statement that drops or alters another application's object is reported once, with its location", () => {
   const [first, ...more] = found(
     'DROP TABLE posts;\nCREATE TABLE posts (id INT);',
     { object: 'table posts', found: 'a' },
@@ -24,7 +24,7 @@ test('a statement that drops or alters what belongs to others is told once, with
   assert.deepEqual(more, []);
 });
 
-test('a statement that is allowed to, or changes something else, is not', () => {
+test('a statement that is allowed to, or that changes something else, is not reported', () => {
   const drop = { object: 'table posts', found: 'a' };
   const allowed =
     '-- holdfast: allow changes-others it is empty\nDROP TABLE posts; CREATE TABLE posts (a INT)';

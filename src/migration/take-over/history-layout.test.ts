@@ -14,7 +14,7 @@ test("the histories of other tools are recognised whatever they are named, dbmat
   assert.ok(isForeignHistory(table('schema_migrations', 'version')));
 });
 
-test('a table of the application is no history', () => {
+test("an application's table is not a history table", () => {
   assert.ok(!isForeignHistory(table('release', 'version')));
   assert.ok(!isForeignHistory(table('page', 'version', 'dirty', 'text')));
   assert.ok(!isForeignHistory(table('schema_migrations', 'version', 'applied_at')));

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { difference } from '../schema-difference.ts';
 import { fittingVersion, standingAt } from './schema-standing.ts';
 
-/** One step that changes one object: from what it was to what it is then. */
+/** Returns a step that changes one object from `before` to `after`. */
 function step(object: string, before: string | undefined, after: string | undefined) {
   return { changes: [difference(object, after, before)] };
 }
@@ -35,7 +35,7 @@ test('a schema that is behind or ahead of a version differs from it', () => {
   );
 });
 
-test('the last version that fits is found, also behind files that change rows only', () => {
+test('the last matching version is found, even after files that change only rows', () => {
   const at = (live: Readonly<Record<string, string>>): string | undefined =>
     fittingVersion(known, milestones, new Map(Object.entries(live)));
   assert.equal(at({ 'table orders': 'price', 'table migrations': 'version' }), '4');
@@ -43,7 +43,7 @@ test('the last version that fits is found, also behind files that change rows on
   assert.equal(at({ 'table orders': 'something else' }), undefined);
 });
 
-test('what no file makes or changes belongs to others', () => {
+test('objects that no file touches belong to other applications', () => {
   const live = new Map([
     ['database', 'utf8mb4'],
     ['table orders', 'price'],
@@ -56,14 +56,14 @@ test('what no file makes or changes belongs to others', () => {
   ]);
 });
 
-test("what a repeatable file makes may be there already, and is no one else's", () => {
+test("a repeatable file's objects may already exist, and are not foreign", () => {
   const live = new Map([['view v', 'as the other tool made it']]);
   const made = { steps: [step('view v', undefined, 'select 1')], repeatedFrom: 0 };
   assert.deepEqual(standingAt(made, 0, live), { differences: [], otherwiseMade: [], others: [] });
   assert.equal(standingAt({ ...made, repeatedFrom: 1 }, 0, live).differences.length, 1);
 });
 
-test('who has made a view, and in what session, is no difference of the schema', () => {
+test("a view's definer and session settings are not a schema difference", () => {
   const view = (definer: string, sql: string): string => `VIEW_DEFINITION: ${sql}\nDEFINER: ${definer}`;
   const made = { steps: [step('view v', undefined, view('(the migrator)', 'select 1'))], repeatedFrom: 1 };
   const found = standingAt(made, 1, new Map([['view v', view('flyway@%', 'select 1')]]));

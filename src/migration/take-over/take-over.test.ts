@@ -103,7 +103,7 @@ test("Flyway's baseline covers the files up to it", () => {
   assert.deepEqual(versions(takeOver(history(row, { script: 'V2__c.sql' }), sourceOf())), ['1', '1.1', '2']);
 });
 
-test('rows that Flyway has taken back do not count, and those of other kinds need no file', () => {
+test('rows that Flyway has undone do not count, and those of other types need no file', () => {
   const undone = history(
     { script: '<< Flyway Schema Creation >>', type: 'SCHEMA', version: undefined },
     { script: 'V1__a.sql' },
@@ -133,7 +133,7 @@ test('a repeatable file that has changed since is left to be run', () => {
 
 const golang = { '0001_a.up.sql': 'SELECT 1;', '0001_a.down.sql': '', '0002_b.up.sql': 'SELECT 2;' };
 
-test('golang-migrate tells the last version only, and a dirty one is refused', () => {
+test('golang-migrate records only the last version, and a dirty one is refused', () => {
   const at = (version: string | undefined, dirty = false): TakeOver =>
     takeOver({ tool: 'golang-migrate', table: 'schema_migrations', version, dirty }, sourceOf(golang));
   assert.deepEqual(versions(at('1')), ['1']);
@@ -143,7 +143,7 @@ test('golang-migrate tells the last version only, and a dirty one is refused', (
   assert.match(problems(at('3')).join(), /later than every file/);
 });
 
-test('dbmate tells every version', () => {
+test('dbmate records every version', () => {
   const up = '-- migrate:up\nSELECT 1;\n-- migrate:down\n';
   const files = sourceOf({ '01_a.sql': up, '2_b.sql': up, '3_c.sql': up });
   const of = (...list: string[]): TakeOver =>
@@ -164,7 +164,7 @@ test('a baseline takes the versioned files up to its version, and needs a reason
   assert.match(problems(of('1', ' ')).join(), /needs a reason/);
 });
 
-test('a database that Holdfast migrates already is not taken over', () => {
+test('a database that Holdfast already migrates is not adopted', () => {
   const source = sourceOf(contents, ['1']);
   assert.match(problems(takeOver(history({ script: 'V1__a.sql' }), source)).join(), /already/);
   assert.match(
@@ -173,7 +173,7 @@ test('a database that Holdfast migrates already is not taken over', () => {
   );
 });
 
-test('a baseline can be said anew, or be replaced by a take-over, until something has been run', () => {
+test('a baseline can be changed, or replaced by an adoption, until something has run', () => {
   const source = {
     ...sourceOf(contents, ['1', '1.1']),
     counted: new Map([
@@ -188,7 +188,7 @@ test('a baseline can be said anew, or be replaced by a take-over, until somethin
   const begun = { ...source, journaled: ['1', '1.1', '2'] };
   assert.match(problems(baseline(begun, { version: '1', reason: 'x' })).join(), /already/);
   assert.match(problems(takeOver(history({ script: 'V1__a.sql' }), begun)).join(), /already/);
-  // What was counted follows the files as they are now; what was run stays.
+  // Baselined versions follow the current files, and versions that were run stay unchanged.
   assert.deepEqual(versions(baseline(begun, { version: '2', reason: 'the first file was put right' })), [
     '1',
     '1.1',

@@ -1,4 +1,6 @@
-/** Clients of the address for writes, as applications have them: through the proxy, each time with a connection of their own. */
+/**
+ * Clients of the write address. Like an application's, they go through the proxy and open a new connection each time.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection, type Connection, type RowDataPacket } from 'mysql2/promise';
 import { connectionOptions } from '../../../src/database/connection-url.ts';
@@ -8,9 +10,9 @@ import type { Change, History, Look } from './history.ts';
 const READERS = 3;
 const ACCOUNTS = 5;
 const START = 1_000;
-/** All that there ever is in the bank. */
+/** The bank's constant total. */
 export const MONEY = ACCOUNTS * START;
-/** How long a client waits for an answer, and until it tries again; ms. */
+/** How long a client waits for a response, and before it retries, in ms. */
 const PATIENCE = 1_500;
 const PAUSE = 15;
 
@@ -24,8 +26,8 @@ export class AddressClients implements AsyncDisposable {
   readonly #all: Promise<unknown>;
 
   /**
-   * The tables have to be there, and their accounts must have rights to them.
-   * @param writesAt the address at which some write, `looksAt` that at which others read
+   * The tables must exist, and the accounts need privileges on them.
+   * @param writesAt the address for the writers; `looksAt` is the one for the readers
    */
   constructor(writesAt: string, looksAt: string) {
     const { register, list } = this.history;
@@ -39,7 +41,7 @@ export class AddressClients implements AsyncDisposable {
     ]);
   }
 
-  /** @param connection of somebody who may make tables */
+  /** @param connection a connection that may create tables */
   static async prepare(connection: Connection): Promise<void> {
     await connection.query('CREATE TABLE IF NOT EXISTS register (id INT PRIMARY KEY, value BIGINT NOT NULL)');
     await connection.query('CREATE TABLE IF NOT EXISTS bank (id INT PRIMARY KEY, cents BIGINT NOT NULL)');
@@ -50,7 +52,7 @@ export class AddressClients implements AsyncDisposable {
       await connection.query('REPLACE INTO bank VALUES (?, ?)', [id, START]);
   }
 
-  /** Resolves when somebody has read what began after this call. */
+  /** Resolves when a read that began after this call has finished. */
   async lookAnew(): Promise<void> {
     const since = performance.now();
     await until(
@@ -99,7 +101,7 @@ export class AddressClients implements AsyncDisposable {
     }
   }
 
-  /** Undefined when it was refused, cut off, or not answered in time. */
+  /** Returns undefined if the work was rejected, disconnected or timed out. */
   async #with<T>(url: string, work: (connection: Connection) => Promise<T>): Promise<T | undefined> {
     let connection: Connection | undefined;
     const limit = AbortSignal.timeout(PATIENCE);

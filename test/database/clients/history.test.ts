@@ -21,13 +21,13 @@ const told = (...looks: readonly Look[]): string[] => {
   return contradictionsOf(history, 100);
 };
 
-test('what one server could have said has no contradictions, whether unanswered changes were made or not', () => {
+test("a single server's history has no contradictions, whether or not unanswered changes committed", () => {
   assert.deepEqual(told(look(5, 1, [1]), look(12, 2, [1, 2]), look(30, 3, [1, 2, 3])), []);
   assert.deepEqual(told(look(5, 1, [1]), look(12, 1, [1]), look(30, 3, [1, 3])), []);
   assert.deepEqual(told(look(0, 0, []), look(20, 1, [1])), [], 'what is under way may be there or not');
 });
 
-test('whoever reads old data, lost changes, two orders or other money is told so', () => {
+test('stale reads, lost changes, two orders and a wrong total are all reported', () => {
   assert.match(told(look(30, 1, [1, 3])).join(), /register was 1 after it was set to 3/);
   assert.match(told(look(30, 3, [1, 2])).join(), /lacked 3/);
   assert.match(told(look(12, 1, [1, 2]), look(30, 3, [1, 3, 2])).join(), /and also/);

@@ -1,22 +1,22 @@
 /**
- * What clients of a database's address for writes were told, and what of that can't be true of one server that never forgets. They
- * know a register that only rises, a bank whose money stays the same, and a list to which things are only added.
+ * Checks the history that clients saw at the write address against a single server that never loses a write. They use a
+ * register that only rises, a bank whose total is constant, and an append-only list.
  */
 
-/** A call that began and ended at these times; ms of the monotonic clock. */
+/** A call's start and end, in ms of the monotonic clock. */
 interface Call {
   readonly began: number;
   readonly ended: number;
 }
 
-/** Somebody tried to raise the register to `value`, or to add it to the list. */
+/** An attempt to raise the register to `value`, or to append it to the list. */
 export interface Change extends Call {
   readonly value: number;
-  /** It was certainly made; otherwise nobody knows. */
+  /** The change certainly committed. Otherwise its outcome is unknown. */
   readonly isAcknowledged: boolean;
 }
 
-/** What one statement showed of all three. */
+/** One statement's snapshot of all three. */
 export interface Look extends Call {
   readonly register: number;
   readonly money: number;
@@ -29,7 +29,7 @@ export interface History {
   readonly looks: readonly Look[];
 }
 
-/** @returns a sentence for each contradiction, of each kind the first ones */
+/** @returns messages for the first few contradictions of each kind */
 export function contradictionsOf({ register, list, looks }: History, money: number): string[] {
   return [
     ...first(looks, (look) => {
@@ -60,7 +60,7 @@ function latest(changes: readonly Change[], { began }: Look): number {
   return Math.max(0, ...before.map(({ value }) => value));
 }
 
-/** Each with the next longer one: if these agree, all do. */
+/** Pairs each read with the next longer one. If these pairs agree, all do. */
 function inOrder(looks: readonly Look[]): readonly (readonly [Look, Look])[] {
   const byLength = looks.toSorted((one, other) => one.list.length - other.list.length);
   return byLength.slice(1).map((look, index) => [byLength[index] ?? look, look]);

@@ -1,4 +1,4 @@
-/** Proxies in front of the servers of a test, as applications on several machines have them. */
+/** Runs proxies in front of a test's servers, as applications on several machines have them. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { SlowNetwork } from '../slow-network.ts';
 import type { ReplicatedDatabase } from '../replicated.ts';
 
 export class WriteAddress implements AsyncDisposable {
-  /** Of an account that may read and write all tables. */
+  /** The URL of an account that may read and write all tables. */
   readonly url: string;
   readonly #end: () => Promise<void>;
 
@@ -21,7 +21,7 @@ export class WriteAddress implements AsyncDisposable {
     this.#end = end;
   }
 
-  /** @param about `from`: the address by which the agents know it; `interval`: how often it asks them */
+  /** @param about `from` is the proxy's source address, and `interval` its health check interval */
   static async open(
     database: ReplicatedDatabase,
     { from, interval = '200ms' }: { readonly from: string; readonly interval?: string },

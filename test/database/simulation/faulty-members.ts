@@ -1,4 +1,4 @@
-/** Members that are broken in one way each. Each function breaks them for as long as its thread runs. */
+/** Deliberately broken members. Each function breaks them in one way for the lifetime of its thread. */
 import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
 import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
 import { believeOwnVolume } from '../variants/believing.ts';
@@ -11,11 +11,11 @@ function replacing<Owner extends object>(owner: Owner, name: keyof Owner, by: Pr
   return () => void Object.defineProperty(owner, name, by);
 }
 
-// Called with their own `this`.
+// The originals are called with their own `this`.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { change } = LeaseKeeper.prototype;
 
-/** Each with a run from which on it soon shows. */
+/** Each fault has a seed from which it shows quickly. */
 export const FAULTY: Readonly<Record<string, { readonly makeFaulty: Break; readonly seed: number }>> = {
   'a member that does what it decided by an older lease': {
     seed: 100,

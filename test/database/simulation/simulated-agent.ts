@@ -1,4 +1,4 @@
-/** A member's agent, with the real decisions, and whatever it reaches. */
+/** A member's agent, with the real decision code and simulated surroundings. */
 import { LedProxies } from '../../../src/database/agent/led-proxies.ts';
 import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
 import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
@@ -16,14 +16,14 @@ import { SimulatedMariadb, type Surroundings } from './simulated-mariadb.ts';
 import { SimulatedSession } from './simulated-session.ts';
 import { SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
 
-/** How long another agent may take for an answer; ms. */
+/** How long another agent may take to respond, in ms. */
 const ANSWER_TIMEOUT = 300;
 
 export interface AgentSurroundings extends Surroundings {
   readonly random: Random;
   readonly store: (from: number) => LeaseStore;
   readonly agents: readonly SimulatedAgent[];
-  /** On one machine the end of a server can be seen; elsewhere only that of its agent. */
+  /** On one machine a server's exit is visible. Otherwise only its agent's is. */
   readonly isOneMachine: boolean;
   readonly say: (line: string) => void;
 }
@@ -51,7 +51,7 @@ export class SimulatedAgent {
     return this.#member?.mayDonate === true ? this.server : undefined;
   }
 
-  /** Whether writes belong here, as it tells a proxy. */
+  /** Responds to a proxy's health check for the primary. */
   tell(proxy: string): boolean {
     const belongsHere = this.#member?.acceptsWrites === true;
     this.#proxies?.recordCheck(proxy, belongsHere);
@@ -71,7 +71,7 @@ export class SimulatedAgent {
     });
   }
 
-  /** Its server ends with it. */
+  /** Kills the agent, and with it its server. */
   kill(): void {
     this.process.isAlive = false;
     this.server?.kill();
@@ -128,7 +128,7 @@ export class SimulatedAgent {
     });
   }
 
-  /** What it says to another member; undefined when that takes too long. */
+  /** Returns its state to another member, or undefined on a timeout. */
   async answer(asking: SimulatedAgent): Promise<MemberState | undefined> {
     const { time, latency, isReached } = this.#about;
     const member = this.#member;
@@ -174,7 +174,7 @@ export class SimulatedAgent {
       },
       kill: () => own()?.kill(),
       start: async (as, life) => {
-        // Often sooner than a proxy notices that it was gone.
+        // The restart is often faster than a proxy notices the outage.
         await pause(time, 5 + 550 * random.next() ** 3);
         if (dataNow().isFull) throw new Error('ENOSPC: no space left on device');
         if (dataNow().isCorrupt) throw new Error((damage = 'the data is damaged'));
@@ -212,13 +212,16 @@ export class SimulatedAgent {
     const { data } = this;
     data.isThere = true;
     data.locked = new Set(this.#about.agents.map(({ address }) => `holdfast-replica-${address.id}`));
-    // What nobody has acknowledged is taken back, or made.
+    // Unacknowledged transactions are rolled back on a replica, and committed on a primary.
     if (as === 'replica') data.log.length = data.committed;
     else data.committed = data.log.length;
     this.server = new SimulatedMariadb(this.number, life, data, this.#about);
   }
 
-  /** Writes that wait hold a clone up. As in free-copy.ts they are let through only while no standby could take over without them. */
+  /**
+   * Waiting writes block a clone. As in free-copy.ts, they are released only while no standby could take over without
+   * them.
+   */
   #freeClone(server: SimulatedMariadb): void {
     if (server.waits > 0 && this.#keeper?.hasStandby === true) throw new Error('the clone was held up');
     server.endWaiting();

@@ -1,4 +1,7 @@
-/** Clients of the address for writes, each through a proxy that asks the agents, as HAProxy does. They judge what they are told. */
+/**
+ * Clients of the write address, each behind a proxy that health-checks the agents as HAProxy does. They verify what
+ * they observe.
+ */
 import { checkTimeout, FALL } from '../../../src/database/replication/proxy-config.ts';
 import { DEFAULT_TIMEOUT } from '../../../src/database/replication/timeouts.ts';
 import type { Random } from '../../support/random.ts';
@@ -7,21 +10,21 @@ import type { Transaction } from './simulated-data.ts';
 import type { Outcome, SimulatedMariadb } from './simulated-mariadb.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
-/** How often a proxy asks an agent that takes writes, and others; and after which silence a health check has failed. In ms. */
+/** The health check intervals for the primary and for other members, and the check timeout, in ms. */
 const ASKS = 200;
 const ASKS_OTHERS = 50;
 const SILENCE = checkTimeout(DEFAULT_TIMEOUT);
-/** How long a client waits for an answer; ms. */
+/** How long a client waits for a response, in ms. */
 const PATIENCE = 2_000;
 
 export class SimulatedClients {
-  /** What they were told of their writes. */
+  /** The outcome that the clients saw for each write. */
   readonly told = new Map<Transaction, Outcome>();
   readonly wrong: string[] = [];
   acknowledged = 0;
   readonly #time: VirtualTime;
   readonly #random: Random;
-  /** The write with the highest number that a client was told is made. */
+  /** The highest-numbered write that was acknowledged to a client. */
   latest: Transaction | undefined;
   #opening = 0;
   #connections = 0;
@@ -74,7 +77,7 @@ export class SimulatedClients {
     this.#time.after(ASKS_OTHERS * this.#random.next(), ask, world);
   }
 
-  /** One after the other, with a pause between them. */
+  /** Writes sequentially, with a pause in between. */
   #write(up: ReadonlySet<SimulatedAgent>): void {
     this.#repeat(up, (server, next) => {
       let made: Transaction | undefined;
@@ -96,7 +99,7 @@ export class SimulatedClients {
     if (made.sequence > (this.latest?.sequence ?? 0)) this.latest = made;
   }
 
-  /** Whoever reads has to see what others were told before. */
+  /** A read must see every write that was acknowledged before it. */
   #read(up: ReadonlySet<SimulatedAgent>): void {
     this.#repeat(up, (server, next, latest) => {
       next();
@@ -114,7 +117,7 @@ export class SimulatedClients {
     const { world } = this.#time;
     const next = (): void => void this.#time.after(5 + 40 * this.#random.next(), turn, world);
     const turn = (): void => {
-      // Whoever is wrongly led to two servers meets both.
+      // A client that is wrongly routed to two servers reaches both over time.
       const agent = [...up][Math.floor(this.#random.next() * up.size)];
       const server = agent?.server;
       if (server?.isAlive !== true || agent === undefined) return next();
@@ -125,7 +128,7 @@ export class SimulatedClients {
         isOver = true;
         next();
       };
-      // The proxy ends connections to a server that is not the primary any more.
+      // The proxy closes connections to a server that is no longer the primary.
       this.#time.after(PATIENCE, once, world);
       this.#time.after(
         1,

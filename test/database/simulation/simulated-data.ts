@@ -1,4 +1,4 @@
-/** What a simulated member has on its disk. It survives whatever ends its server; storage-faults.ts replaces it. */
+/** A simulated member's disk. It survives any crash of its server, and storage-faults.ts replaces it. */
 
 /** One transaction, the same object at each server that has it. */
 export interface Transaction {
@@ -13,26 +13,26 @@ export function positionOf(transaction: Transaction | undefined): string {
 }
 
 export class SimulatedData {
-  /** Its log of writes. Sequence numbers begin with 1 and have no gaps. */
+  /** The binary log. Sequence numbers start at 1 and have no gaps. */
   log: Transaction[] = [];
-  /** Up to here others can't read its log, since it begins with a copy. */
+  /** Other members cannot read the log before this point, since the data started as a clone. */
   begins = 0;
-  /** So many of them can be seen; the others wait for an acknowledgement. */
+  /** The number of visible transactions. The rest are waiting for an acknowledgement. */
   committed = 0;
-  /** What it has received and not applied. */
+  /** The relay log: transactions that were received and not applied. */
   relay: Transaction[] = [];
-  /** Accounts of other members that may not connect. */
+  /** The locked replication accounts. */
   locked = new Set<string>();
-  /** Undefined: it has never been a member. */
+  /** Undefined if the data has never belonged to a member. */
   history: string | undefined;
   epoch: number | undefined;
   /** No server can start on it. */
   isCorrupt = false;
-  /** There is a folder with data. */
+  /** The data directory exists. */
   isThere = false;
   isFull = false;
 
-  /** The data of another installation. */
+  /** Returns the data of another installation. */
   static foreign(length: number): SimulatedData {
     const log = Array.from({ length }, (_, index) => ({ sequence: index + 1, server: 1 }));
     return Object.assign(new SimulatedData(), {
@@ -63,13 +63,13 @@ export class SimulatedData {
     return this.log[transaction.sequence - 1] === transaction && transaction.sequence <= this.committed;
   }
 
-  /** Whether its log can tell what came after a transaction, or everything. */
+  /** Returns whether the log has everything after this transaction, or from the start. */
   hasAfter(last: Transaction | undefined): boolean {
     const from = last?.sequence ?? 0;
     return from >= this.begins && (last === undefined || this.log[from - 1] === last);
   }
 
-  /** As a backup takes it. */
+  /** Returns a clone, as a backup would take it. */
   copy(): SimulatedData {
     const copy = new SimulatedData();
     copy.log = this.log.slice(0, this.committed);

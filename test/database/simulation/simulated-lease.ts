@@ -1,12 +1,15 @@
-/** The place of the lease: it may be out of reach for some, and an answer may be lost though the lease was changed. */
+/**
+ * A simulated lease store. It may be unreachable for some members, and a response may be lost although the write
+ * succeeded.
+ */
 import { NO_LEASE, type Lease } from '../../../src/database/replication/lease.ts';
 import type { LeaseStore } from '../../../src/database/replication/lease-store.ts';
 import type { Random } from '../../support/random.ts';
 import type { VirtualTime } from '../../simulation/virtual-time.ts';
 
-/** Of all answers, how many are lost on their way. */
+/** The fraction of responses that are lost. */
 const LOST = 0.002;
-/** How long somebody waits for news; ms. */
+/** The longest wait for a change notification, in ms. */
 const NEWS = 200;
 
 export class SimulatedLease {
@@ -22,7 +25,7 @@ export class SimulatedLease {
     this.#random = random;
   }
 
-  /** As a member reaches it. */
+  /** Returns the store as one member sees it. */
   for(member: number): LeaseStore {
     const ask = <T>(act: () => T, signal: AbortSignal): Promise<T> => this.#ask(member, act, signal);
     return {

@@ -1,6 +1,6 @@
 /**
- * A MariaDB with semi-synchronous replication, as far as members deal with it, and with its traps: what `failover` of the measured facts
- * says of each holds here.
+ * A simulated MariaDB with semi-synchronous replication. It models what members use, including the pitfalls that were
+ * measured on real servers.
  */
 import { SimulatedProcess, type VirtualTime } from '../../simulation/virtual-time.ts';
 import { positionOf, type SimulatedData, type Transaction } from './simulated-data.ts';
@@ -15,7 +15,7 @@ interface Waiting {
 
 interface Packet {
   readonly transactions: readonly Transaction[];
-  /** The replica is to say that it has them. */
+  /** The replica must acknowledge these transactions. */
   readonly isAcknowledged: boolean;
 }
 
@@ -32,20 +32,20 @@ interface Reader {
 
 export interface Surroundings {
   readonly time: VirtualTime;
-  /** One way; ms. */
+  /** The one-way latency, in ms. */
   readonly latency: () => number;
-  /** Where a member's server listens just now; undefined where nobody does, or nobody can reach it. */
+  /** Returns the server at this address, or undefined if none is running or reachable. */
   readonly serverAt: (from: number, place: string) => SimulatedMariadb | undefined;
   readonly isReached: (from: number, to: number) => boolean;
-  /** Told of each write that was acknowledged, by the server that did it. */
+  /** Called for each acknowledged write, with the server that acknowledged it. */
   readonly onAcknowledged: (server: SimulatedMariadb, transaction: Transaction) => void;
 }
 
-/** Between two tries of a replica to connect; ms. */
+/** The interval between a replica's connection attempts, in ms. */
 const CONNECT_AGAIN = 1_000;
-/** Without writes a replica is told after so long that there are none; ms. */
+/** The replication heartbeat period, in ms. */
 const SILENCE = 200;
-/** How long it takes to stop listening to a server that does not answer; ms. */
+/** How long stopping the I/O thread takes when the upstream hangs, in ms. */
 const STOP_FROZEN = 1_000;
 const POLL = 5;
 let connections = 0;
@@ -57,21 +57,21 @@ export class SimulatedMariadb {
   readonly data: SimulatedData;
   readonly #about: Surroundings;
   isReadOnly = true;
-  /** Which of all openings this is; whoever was opened later takes over from those before. */
+  /** Counts the promotions of all servers. A server that was promoted later replaces the earlier ones. */
   opening = 0;
   waitsForReplica = false;
   given = 0;
-  /** Of this server as a replica. */
+  /** This server's upstream, if it is a replica. */
   upstream: { readonly place: string; readonly user: string } | undefined;
   receives: 'no' | 'connecting' | 'yes' = 'no';
   /** It acknowledges what it receives, from its next connection on. */
   acknowledges = true;
-  /** How often it was told that there is nothing more. */
+  /** How many replication heartbeats it has received. */
   silences = 0;
   receiveError = { code: 0, text: '' };
   applies = false;
   applyError = { code: 0, text: '' };
-  /** It applies nothing, as one that has much to do. */
+  /** It applies nothing, like a replica with a long backlog. */
   isBusy = false;
   readers: Reader[] = [];
   #reads: Reader | undefined;
@@ -93,7 +93,7 @@ export class SimulatedMariadb {
     return this.#waiting.length;
   }
 
-  /** What it has received. */
+  /** The last transaction that it has received. */
   get received(): Transaction | undefined {
     return this.data.relay.at(-1) ?? this.data.log.at(-1);
   }
@@ -106,14 +106,14 @@ export class SimulatedMariadb {
     this.#stopReading();
   }
 
-  /** Does what somebody asks as soon as it can; one that has ended does nothing. */
+  /** Runs `act` as soon as the server is not frozen. A server that has exited does nothing. */
   whenAwake(act: () => void): void {
     this.#about.time.after(0, act, this.process);
   }
 
   write(connection: number, tell: (outcome: Outcome) => void, make: (sequence: number) => Transaction): void {
     if (this.isReadOnly) return tell('refused');
-    // It waits until there is room.
+    // The write waits until the disk has space.
     if (this.data.isFull)
       return void this.#about.time.after(POLL, () => this.write(connection, tell, make), this.process);
     const transaction = make(this.data.log.length + 1);
@@ -129,14 +129,14 @@ export class SimulatedMariadb {
     tell('acknowledged');
   }
 
-  /** Whoever waits is told that all is well, though no replica has it. */
+  /** Turning this off tells all waiting clients that they committed, although no replica has their writes. */
   waitForReplica(isWanted: boolean): void {
     this.waitsForReplica = isWanted;
     if (!isWanted)
       for (const { transaction, tell } of this.#waiting.splice(0)) this.#commit(transaction, tell);
   }
 
-  /** It is made all the same, and nobody is told. */
+  /** The connection's write still commits, but its client is not told. */
   endConnection(connection: number): void {
     const its = this.#waiting.filter((waiting) => waiting.connection === connection);
     this.#waiting = this.#waiting.filter((waiting) => waiting.connection !== connection);
@@ -150,13 +150,13 @@ export class SimulatedMariadb {
     reader.replica.#lose(reader, 2013);
   }
 
-  /** Ends the connections of all writes that wait. */
+  /** Kills the connections of all waiting writes. */
   endWaiting(): void {
     const connections = this.#waiting.map(({ connection }) => connection);
     for (const connection of connections) this.endConnection(connection);
   }
 
-  /** Waits for the writes under way. */
+  /** Waits for the writes in progress. */
   refuseWrites(then: () => void): void {
     if (this.#waiting.length > 0)
       return void this.#about.time.after(POLL, () => this.refuseWrites(then), this.process);
@@ -164,13 +164,13 @@ export class SimulatedMariadb {
     then();
   }
 
-  /** What was received and not applied is gone. */
+  /** Changes the upstream, which deletes the relay log. */
   follow(place: string, user: string): void {
     this.upstream = { place, user };
     this.data.relay = [];
   }
 
-  /** With both threads at rest their start removes what was received. */
+  /** If both threads are stopped, starting one deletes the relay log. */
   startReceiving(): void {
     if (this.receives !== 'no') return;
     if (!this.applies) this.data.relay = [];
@@ -234,7 +234,7 @@ export class SimulatedMariadb {
     if (server === undefined || server.process.isFrozen) return this.#refused(2003);
     if (server.data.locked.has(upstream.user)) return this.#refused(4151);
     if (server.data.hasAfter(this.received)) return this.#read(server, upstream.user);
-    // Its only acknowledging replica is never told, and waits in vain.
+    // The only semi-synchronous replica never gets the error, and waits forever.
     this.receives = this.acknowledges && server.waitsForReplica ? 'yes' : 'no';
     if (this.receives === 'no')
       this.receiveError = { code: 1236, text: `${positionOf(this.received)} is not in the master's binlog` };
@@ -273,7 +273,7 @@ export class SimulatedMariadb {
     this.#about.time.after(CONNECT_AGAIN, () => this.#connect(), this.process);
   }
 
-  /** On its way it is delayed as long as nobody gets through. */
+  /** Delivery is delayed for as long as the network is cut. */
   #send(reader: Reader): void {
     const { time, latency } = this.#about;
     const from = reader.sent;
@@ -291,10 +291,10 @@ export class SimulatedMariadb {
     time.after(latency(), arrive, time.world);
   }
 
-  /** Something has arrived: that which was sent first. */
+  /** Delivers the oldest message in flight. */
   #receive(from: SimulatedMariadb, reader: Reader): void {
     if (!reader.isOpen || this.#reads !== reader) return;
-    // It waits until there is room, and acknowledges nothing before.
+    // The replica waits until the disk has space, and acknowledges nothing until then.
     if (this.data.isFull)
       return void this.#about.time.after(POLL, () => this.#receive(from, reader), this.process);
     const { transactions = [], isAcknowledged = false } = reader.onWay.shift() ?? {};

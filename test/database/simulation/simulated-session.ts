@@ -1,4 +1,4 @@
-/** What a simulated server answers to the statements of a member. One that it does not know is a fault of the test. */
+/** A simulated server's responses to a member's SQL. An unknown statement is a bug in the test. */
 import type { Row } from '../../../src/database/replication/server-session.ts';
 import { positionOf } from './simulated-data.ts';
 import type { SimulatedMariadb } from './simulated-mariadb.ts';
@@ -100,7 +100,7 @@ const done =
     answer([]);
   };
 
-/** Needs the disk, though nobody else gets it. */
+/** These statements need the disk, although they are not replicated. */
 const written =
   (act: (server: SimulatedMariadb, asked: Asked) => void): Statement =>
   (server, asked, answer) => {

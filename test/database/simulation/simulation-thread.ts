@@ -1,6 +1,6 @@
 /**
- * A thread that simulates one run after the other, until something is wrong. In the thread of a test the runs would take twice as long,
- * since node:test follows every promise there.
+ * A worker thread that runs simulations until one fails. They would take twice as long in the test's thread, because
+ * node:test tracks every promise there.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { FAULTY } from './faulty-members.ts';
@@ -9,7 +9,7 @@ import { simulate } from './simulation.ts';
 export interface Runs {
   readonly firstSeed: number;
   readonly count: number;
-  /** In each run. */
+  /** The number of faults in each run. */
   readonly faults: number;
   /** How the members are broken: a key of `FAULTY`. */
   readonly faulty?: string;

@@ -1,7 +1,7 @@
 /**
- * What the members of a replicated database decide, in simulated runs in which servers, agents, disks, the network and the place of the
- * lease fail at any moment. HOLDFAST_SIMULATIONS says how many runs there are, HOLDFAST_SEED with which they begin; a failure names the
- * seed, and the same seed is the same run.
+ * Simulates a replicated database whose servers, agents, disks, network and lease store fail at any moment.
+ * HOLDFAST_SIMULATIONS sets the number of runs, and HOLDFAST_SEED the first seed. A failure names its seed, which
+ * reproduces the run.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -26,7 +26,7 @@ async function simulated(runs: Omit<Runs, 'faults'>): Promise<Findings> {
   return findings;
 }
 
-test(`${RUNS * FAULTS} faults lose no acknowledged write, show nothing old, and are got over`, async (t) => {
+test(`${RUNS * FAULTS} faults lose no acknowledged write, cause no stale read, and are recovered from`, async (t) => {
   const { failed, acknowledged, changes, storageFaults } = await simulated({
     firstSeed: FIRST_SEED,
     count: RUNS,

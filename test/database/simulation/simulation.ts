@@ -1,6 +1,7 @@
 /**
- * A replicated database in which everything may end, stand still or be cut off at any moment. What decides is the real code of the
- * members; servers, disks, network and time are simulated. A seed says all that happens.
+ * A deterministic simulation of a replicated database in which anything may crash, freeze or be partitioned. The
+ * members' decision code is real, and servers, disks, network and time are simulated. The seed determines the whole
+ * run.
  */
 import { randomFrom, type Random } from '../../support/random.ts';
 import { SimulatedAgent, type AgentSurroundings } from './simulated-agent.ts';
@@ -11,14 +12,14 @@ import { VirtualTime, type SimulatedProcess } from '../../simulation/virtual-tim
 
 const MEMBERS = [1, 2, 3];
 const SPOILED = ['volume', 'volume', 'volume', 'lease'] as const;
-/** Between two faults at most, by the run, and how long one lasts; ms. */
+/** The maximum interval between faults, of which each run picks one, and the duration of a fault, in ms. */
 const CALM = [1_000, 3_000, 6_000];
 const LASTS = [50, 500, 1_500, 3_000, 8_000];
-/** How long everything may take to be well again once nothing goes wrong any more; ms. */
+/** How long recovery may take after the last fault, in ms. */
 const RECOVERS = 90_000;
-/** Until an agent that has ended is started again; ms. */
+/** The delay before an exited agent is restarted, in ms. */
 const RESTART = 800;
-/** Between two snapshots of the volumes, and until the operator answers a question that does not go away; ms. */
+/** The interval between volume snapshots, and the delay before the operator resolves a blocked database, in ms. */
 const SNAPSHOT = 700;
 const OPERATOR = 20_000;
 
@@ -31,7 +32,7 @@ export interface Outcome {
   readonly said: () => string;
 }
 
-/** @param faults how many there are */
+/** @param faults the number of faults */
 export async function simulate(seed: number, faults: number): Promise<Outcome> {
   using time = new VirtualTime();
   const simulation = new Simulation(time, randomFrom(seed));
@@ -45,7 +46,7 @@ class Simulation {
   readonly #agents: SimulatedAgent[] = [];
   readonly #clients: SimulatedClients;
   readonly #storage: StorageFaults;
-  /** Pairs of members that don't reach each other. */
+  /** The pairs of members that cannot reach each other. */
   readonly #cut = new Set<string>();
   readonly #said: string[] = [];
 
@@ -146,7 +147,7 @@ class Simulation {
     this.#lease.change({ wanted: best?.address.id ?? null });
   }
 
-  /** There is a primary with a standby, and the third follows. */
+  /** Returns whether there is a primary with a standby, and the third member replicates. */
   #isWell(): boolean {
     const { state, standby, wanted } = this.#lease.lease;
     if (state !== 'active' || standby === null || wanted !== null) return false;
@@ -170,10 +171,10 @@ class Simulation {
     });
   }
 
-  /** Something goes wrong, and is mended later. */
+  /** Injects a fault, which is healed later. */
   #fail(): void {
     const random = this.#random;
-    // That of the primary matters most.
+    // Faults on the primary matter most.
     const primary = this.#agents.filter(({ address }) => address.id === this.#lease.lease.primary);
     const agent = random.pick([...this.#agents, ...primary, ...primary]);
     const { server, process, data } = agent;
@@ -232,7 +233,7 @@ class Simulation {
   }
 }
 
-/** The same in both directions. */
+/** Returns a key that is the same in both directions. */
 function pairOf(one: number, other: number): string {
   return `${Math.min(one, other)}-${Math.max(one, other)}`;
 }

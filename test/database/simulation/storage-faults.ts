@@ -12,7 +12,7 @@ export interface StorageParts {
   readonly random: Random;
   readonly agents: readonly SimulatedAgent[];
   readonly store: SimulatedLease;
-  /** The write with the highest number that was acknowledged. */
+  /** Returns the highest-numbered acknowledged write. */
   readonly latest: () => Transaction | undefined;
 }
 
@@ -43,7 +43,7 @@ export class StorageFaults {
     this.#snapshots.push({ lease: store.lease, volumes: agents.map(({ data }) => data.snapshot()) });
   }
 
-  /** @returns what has happened, or undefined while the last fault is not overcome */
+  /** @returns a description of the fault, or undefined while the database has not recovered from the last one */
   inject(agent: SimulatedAgent, what: 'volume' | 'lease'): string | undefined {
     const { random, agents, store, latest } = this.#parts;
     if (!this.#isOvercome()) return undefined;

@@ -1,10 +1,10 @@
-/** A broken agent: of all servers that were killed the one with the fewest writes begins again. */
+/** A broken agent: after all servers were killed, the one with the fewest writes bootstraps. */
 import { GaleraServer } from '../../../src/database/galera/galera-server.ts';
 import type { Position } from '../../../src/database/galera/position.ts';
 
 const MOST = 1_000_000_000;
 
-// Called with their own `this` below.
+// The originals are called with their own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { position, run } = GaleraServer.prototype;
 

@@ -1,7 +1,7 @@
-/** A broken agent: it takes over with what it has applied, and leaves the rest of what it has acknowledged. */
+/** A broken agent: it takes over without applying its relay log, which holds acknowledged writes. */
 import { ServerSession } from '../../../src/database/replication/server-session.ts';
 
-// Called with their own `this` below.
+// The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- it is what is replaced
 const { text } = ServerSession.prototype;
 

@@ -1,7 +1,7 @@
 /** A broken agent: writes are acknowledged before any other server has them. */
 import { ServerSession } from '../../../src/database/replication/server-session.ts';
 
-// Called with their own `this` below.
+// The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { rows } = ServerSession.prototype;
 

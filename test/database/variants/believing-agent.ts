@@ -1,4 +1,4 @@
-/** A broken agent: after a restart it believes whatever its volume holds. */
+/** A broken agent: after a restart it trusts whatever its volume holds. */
 import { believeOwnVolume } from './believing.ts';
 
 believeOwnVolume();

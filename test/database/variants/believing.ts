@@ -1,7 +1,10 @@
-/** Members as the first release with replication had them: whoever the lease names goes on with whatever its volume holds. */
+/**
+ * Makes members behave as in the first release with replication: the member that the lease names continues with
+ * whatever its volume holds.
+ */
 import { ElectionDuty } from '../../../src/database/replication/election-duty.ts';
 
-// Called with its own `this` below.
+// The original is called with its own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { verdictOn } = ElectionDuty.prototype;
 

@@ -1,15 +1,15 @@
 /**
- * A broken agent: a primary whose right has ended goes on, and the standby takes over by the clock alone, while it still
- * acknowledges what comes from there.
+ * A broken agent: a primary keeps serving after its lease has expired, and the standby takes over on the timeout alone,
+ * while it still acknowledges that primary's writes.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { LeaseKeeper } from '../../../src/database/replication/lease-keeper.ts';
 import { ServerSession } from '../../../src/database/replication/server-session.ts';
 
-/** From what it has applied to the moment when it takes writes itself; ms. */
+/** The time from applying the relay log to accepting writes, in ms. */
 const TAKES = 300;
 
-// Called with their own `this` below.
+// The originals are called with their own `this` below.
 // oxlint-disable-next-line unbound-method -- the original is kept because it is replaced
 const { rows, text } = ServerSession.prototype;
 

@@ -1,4 +1,4 @@
-/** The corpus keeps its word on a real server: what it calls breaking breaks as it says, and nothing else does. */
+/** Verifies the corpus on a real server: each breaking change breaks what it says, and nothing else breaks. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
@@ -13,9 +13,9 @@ const corpus = readCorpus();
 /** Most of the time goes into waiting for the server's files. */
 const atOnce = 4;
 let server: TestServer;
-/** Databases that nobody works in. */
+/** The databases that are not in use. */
 const idle: Workplace[] = [];
-/** What each query does on the schema alone, those of the changes' own included. */
+/** The behavior of each query on the unchanged schema, including the changes' own queries. */
 let onSchema: Observations;
 before(async () => {
   server = await startMariadb();
@@ -40,7 +40,7 @@ interface Workplace {
   readonly database: string;
 }
 
-/** Works in a database that is idle: no more work is done at once than there are. */
+/** Runs `work` in an idle database. There are never more concurrent tasks than databases. */
 async function inDatabase<T>(work: (place: Workplace) => Promise<T>): Promise<T> {
   const place = idle.pop();
   assert.ok(place);
@@ -51,7 +51,7 @@ async function inDatabase<T>(work: (place: Workplace) => Promise<T>): Promise<T>
   }
 }
 
-/** Makes the database anew with the schema and what comes after it. */
+/** Recreates the database with the schema and the given files. */
 async function prepare(work: Workplace, files: readonly string[]): Promise<void> {
   const { connection, database } = work;
   await connection.query(`DROP DATABASE IF EXISTS ${database}`);
@@ -87,14 +87,14 @@ function ownQueries(name: string, { queries, proof }: CorpusChange): Record<stri
   return { ...queries, ...Object.fromEntries(proofs) };
 }
 
-/** What the change says of each query that notices it. */
+/** Returns the expected effect on each query that the change affects. */
 function expected(name: string, change: CorpusChange): Record<string, string> {
   const proofs = (change.proof ?? []).map(({ how }, index) => [`${name} ${index + 1}`, how] as const);
   const tolerated = Object.keys(change.tolerated ?? {}).map((query) => [query, 'rows'] as const);
   return { ...change.breaks, ...Object.fromEntries([...proofs, ...tolerated]) };
 }
 
-/** What each query does before the change. */
+/** Observes each query before the change. */
 async function observeBefore(
   work: Workplace,
   { schema }: CorpusChange,
@@ -105,7 +105,7 @@ async function observeBefore(
   return observeAll(work, queries);
 }
 
-/** How each query notices what has happened since it was observed. */
+/** Returns how each query's behavior has changed since it was observed. */
 async function noticed(
   work: Workplace,
   queries: Queries,

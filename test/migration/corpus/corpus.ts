@@ -1,6 +1,6 @@
 /**
- * The corpus of schema changes by which the detection of breaking changes is measured: a schema, the queries
- * that the old version of an application sends, and changes, each with its verdict. README.md tells the form.
+ * The corpus of schema changes that measures the detection of breaking changes. It has a schema, the queries of an
+ * application's old version, and changes with their verdicts. README.md describes the format.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
@@ -22,8 +22,8 @@ const query = z.strictObject({
 });
 
 /**
- * What the old version notices: the server refuses the query; it warns; a read returns something else; a
- * write leaves something else behind.
+ * How the old version is affected: the query fails, it causes a warning, a read returns different rows, or a write has
+ * a different effect.
  */
 const how = z.enum(['error', 'warning', 'rows', 'effect']);
 
@@ -48,20 +48,23 @@ const change = z
       'view',
     ]),
     phase: z.enum(['expand', 'backfill', 'contract']).optional(),
-    /** What is there before, besides schema.sql. */
+    /** SQL that runs first, in addition to schema.sql. */
     schema: z.string().optional(),
     migration: z.string(),
     /** Queries that the old version sends in this case only. */
     queries: z.record(z.string(), query).optional(),
     /** Queries of queries.yaml that it does not send in this case. */
     replaces: z.array(z.string()).optional(),
-    /** The old version is broken after so many statements, and whole again when all have run. */
+    /** The old version is broken after this many statements, and works again once all have run. */
     between: z.number().int().positive().optional(),
-    /** Every query that notices the change, and how. */
+    /** Every query that the change affects, and how. */
     breaks: z.record(z.string(), how).optional(),
-    /** For what the recorded values don't show: the query with others, which works before and not after. */
+    /**
+     * For breakage that the recorded values do not show: queries with other values, which work before the change and
+     * not after.
+     */
     proof: z.array(query.extend({ how })).optional(),
-    /** Queries whose rows differ, and why that is no harm. */
+    /** Queries whose rows differ, and why that is harmless. */
     tolerated: z.record(z.string(), z.string()).optional(),
     /** Queries that are slower. */
     slower: z.array(z.string()).optional(),
@@ -81,11 +84,11 @@ export interface Corpus {
   /** SQL, with DELIMITER. */
   readonly schema: string;
   readonly queries: Readonly<Record<string, CorpusQuery>>;
-  /** By the names of their files. */
+  /** The changes by file name. */
   readonly changes: ReadonlyMap<string, CorpusChange>;
 }
 
-/** Reads the corpus. Throws when a file of it has not its form. */
+/** Reads the corpus. Throws if a file is malformed. */
 export function readCorpus(): Corpus {
   const changes = new Map<string, CorpusChange>();
   for (const file of readdirSync(new URL('changes/', import.meta.url)).toSorted()) {
@@ -98,13 +101,13 @@ export function readCorpus(): Corpus {
   };
 }
 
-/** The queries that the old version sends when `change` is made. */
+/** Returns the queries that the old version sends in the case of `change`. */
 export function queriesOf({ queries }: Corpus, change: CorpusChange): Record<string, CorpusQuery> {
   const left = Object.entries(queries).filter(([name]) => change.replaces?.includes(name) !== true);
   return { ...Object.fromEntries(left), ...change.queries };
 }
 
-/** A value as a client of the server gives it. */
+/** Converts a parameter to the value that a client would send. */
 export function parameterValue(parameter: CorpusQuery['params'][number]): string | number | null {
   const [[type, value] = ['null', '']] = Object.entries(parameter);
   return type === 'null' ? null : value;

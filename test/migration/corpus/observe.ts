@@ -6,19 +6,19 @@ import { parameterValue, type CorpusQuery, type How } from './corpus.ts';
 type Rows = readonly Readonly<Record<string, unknown>>[];
 
 export interface Observation {
-  /** What the server refused it with. */
+  /** The server's error. */
   readonly error?: string;
-  /** Codes of warnings. */
+  /** The warning codes. */
   readonly warnings: readonly number[];
-  /** What a read returned, or what the check of a write did; none when the check itself can't be run. */
+  /** The result of a read, or of a write's check. It is undefined if the check itself cannot run. */
   readonly rows: Rows | undefined;
-  /** Of a write. */
+  /** For a write, the affected-row count. */
   readonly affected?: number;
 }
 
 type Result = RowDataPacket[] | ResultSetHeader;
 
-/** What the query does. The connection must give dates as texts. */
+/** Runs the query and records its behavior. The connection must return dates as strings. */
 export async function observe(connection: Connection, query: CorpusQuery): Promise<Observation> {
   await connection.query('START TRANSACTION');
   try {
@@ -34,7 +34,7 @@ export async function observe(connection: Connection, query: CorpusQuery): Promi
   }
 }
 
-/** The check is not of the old version: that it fails means nothing. */
+/** The check is not part of the old version, so its failure means nothing. */
 async function check(connection: Connection, { check }: CorpusQuery): Promise<Rows | undefined> {
   if (check === undefined) return [];
   try {
@@ -49,7 +49,7 @@ function plain(rows: readonly RowDataPacket[]): Record<string, unknown>[] {
   return rows.map((row) => ({ ...row }));
 }
 
-/** How the query notices what lies between the two; undefined when it does not. */
+/** Returns how the query's behavior differs between the two observations, or undefined if it does not. */
 export function difference(query: CorpusQuery, before: Observation, after: Observation): How | undefined {
   if (after.error !== undefined) return 'error';
   const isWrite = before.affected !== undefined;
@@ -59,7 +59,7 @@ export function difference(query: CorpusQuery, before: Observation, after: Obser
   return after.warnings.some((code) => !before.warnings.includes(code)) ? 'warning' : undefined;
 }
 
-/** Further columns are tolerated, and another order where none was asked for. */
+/** Additional columns are tolerated, and so is a different row order without ORDER BY. */
 function sameRows(query: CorpusQuery, before: Rows | undefined, after: Rows | undefined): boolean {
   if (before === undefined || after === undefined) return true;
   const columns = Object.keys(before[0] ?? {});
