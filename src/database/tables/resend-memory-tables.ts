@@ -27,7 +27,7 @@ export async function resendMemoryTable(
   );
   // The administrator may write to a read-only server, but the lock keeps this one from becoming read-only from here on.
   if (!['0', 'OFF'].includes(await session.text('@@read_only')))
-    throw new Error('it is not the primary any more');
+    throw new Error('it is no longer the primary');
   // Triggers would fire again, and a table above the default size limit would not take its rows back after TRUNCATE.
   const isPossible = await session.text(
     `EXISTS (SELECT 1 FROM information_schema.TABLES WHERE ${isTable} AND ENGINE = 'MEMORY'

@@ -51,7 +51,7 @@ const byCode = new Map<number, string>([
 
 const byRule: Readonly<Record<Rule, string>> = {
   fails:
-    'correct the statement; if only the shadow lacks what it needs, a plugin, say, allow it to fail: -- holdfast: allow fails REASON',
+    'correct the statement; if only the shadow lacks something that it needs, such as a plugin, allow it to fail: -- holdfast: allow fails REASON',
   'breaks-statement': contractLater,
   'changes-result': `what the old version reads has to stay as it is: ${contractLater}`,
   'changes-effect': `what the old version writes has to stay as it is: ${contractLater}`,

@@ -59,7 +59,7 @@ test('two changes to one table are distinguished by their values', () => {
     ]);
   assert.equal(
     describeEffects(change('0'), change(null)),
-    'leaves behind in users: points null instead of "0"',
+    'writes to users: points null instead of "0"',
   );
-  assert.match(describeEffects(change('0'), undefined), /^leaves nothing behind instead of \["users"/);
+  assert.match(describeEffects(change('0'), undefined), /^writes nothing instead of \["users"/);
 });

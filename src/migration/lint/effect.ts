@@ -94,14 +94,14 @@ export function describeEffects(before: string | undefined, after: string | unde
     Comparable,
   ];
   const isAlike = before !== undefined && after !== undefined && was[0] === is[0] && was[1] === is[1];
-  if (!isAlike) return `leaves ${after ?? 'nothing'} behind instead of ${before ?? 'nothing'}`;
+  if (!isAlike) return `writes ${after ?? 'nothing'} instead of ${before ?? 'nothing'}`;
   const [old, present] = [valuesOf(was), valuesOf(is)];
   const columns = [...new Set([...old.keys(), ...present.keys()])];
   const changed = columns.filter((column) => old.get(column) !== present.get(column));
   const texts = changed.map(
     (column) => `${column} ${shown(present, column)} instead of ${shown(old, column)}`,
   );
-  return `leaves behind in ${is[0]}: ${texts.join(', ')}`;
+  return `writes to ${is[0]}: ${texts.join(', ')}`;
 }
 
 type Values = ReadonlyMap<string, string | null>;
