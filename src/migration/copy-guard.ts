@@ -50,15 +50,15 @@ class AlterationRefused extends Error {
  * @throws the server's error, or an error that says why it would block the application
  */
 export async function sendGuarded(
-  place: GuardedPlace,
+  context: GuardedPlace,
   send: () => Promise<unknown>,
   { statement, expected }: GuardedStatement,
 ): Promise<unknown> {
-  const table = hasLarge(place.large.sizes, place.large.fromBytes)
-    ? await largeTable(place, alteredTable(statement.sql))
+  const table = hasLarge(context.large.sizes, context.large.fromBytes)
+    ? await largeTable(context, alteredTable(statement.sql))
     : undefined;
   if (table === undefined) return send();
-  if (await stopsCluster(place.connection)) {
+  if (await stopsCluster(context.connection)) {
     requireInstant(table, { statement, ...(expected ? { expected } : {}) });
     return send();
   }
@@ -66,7 +66,7 @@ export async function sendGuarded(
   const chosen = chosenAlgorithm(statement.sql);
   if (chosen === 'COPY' || chosen === 'DEFAULT')
     throw new AlterationRefused(copyText(table, `it asks for ALGORITHM=${chosen}`));
-  return sendWithoutCopy(place.connection, send, table);
+  return sendWithoutCopy(context.connection, send, table);
 }
 
 async function sendWithoutCopy(

@@ -163,19 +163,19 @@ function isTouched(object: string, text: string, { names, routines }: Touched): 
 async function readObjects(
   connection: Connection,
   schema: Map<string, string>,
-  questions: readonly Question[],
+  queries: readonly Question[],
   { database, migrators, found }: { database: string; migrators: readonly string[]; found: readonly Table[] },
 ): Promise<void> {
   const shown = found.map(({ name, kind }) => ({
     sql: `SHOW CREATE ${kind} ${quoted(database)}.${quoted(name)}`,
   }));
-  const asked = questions.length === 0 ? [] : [ownUserQuestion, ...questions];
-  const answers = await ask(connection, [...asked, ...shown]);
-  const own = new Set([...migrators, userOf(String(answers[0]?.[0]?.['own']))]);
-  for (const rows of answers.slice(1, asked.length))
+  const sent = queries.length === 0 ? [] : [ownUserQuestion, ...queries];
+  const results = await ask(connection, [...sent, ...shown]);
+  const own = new Set([...migrators, userOf(String(results[0]?.[0]?.['own']))]);
+  for (const rows of results.slice(1, sent.length))
     for (const { object, ...columns } of rows) schema.set(String(object), definitionOf(columns, own));
   for (const [index, { name, kind }] of found.entries()) {
-    const definition = String(answers[asked.length + index]?.[0]?.['Create Table']);
+    const definition = String(results[sent.length + index]?.[0]?.['Create Table']);
     if (isForeignHistory(definition)) continue;
     schema.set(`${kind.toLowerCase()} ${name}`, lastingDefinition(definition));
   }
@@ -191,19 +191,19 @@ interface Question {
 }
 
 /** Runs the queries and returns their results in order. */
-async function ask(connection: Connection, questions: readonly Question[]): Promise<Rows[]> {
-  if (connection.config.multipleStatements === true && questions.length > 1) {
-    const sql = questions.map((question) => question.sql).join(';\n');
-    const values = questions.flatMap((question) => question.values ?? []);
+async function ask(connection: Connection, queries: readonly Question[]): Promise<Rows[]> {
+  if (connection.config.multipleStatements === true && queries.length > 1) {
+    const sql = queries.map((query) => query.sql).join(';\n');
+    const values = queries.flatMap((query) => query.values ?? []);
     const [sets] = await connection.query<RowDataPacket[][]>(sql, values);
     return sets;
   }
-  const answers: Rows[] = [];
-  for (const { sql, values } of questions) {
+  const results: Rows[] = [];
+  for (const { sql, values } of queries) {
     const [rows] = await connection.query<RowDataPacket[]>(sql, values ?? []);
-    answers.push(rows);
+    results.push(rows);
   }
-  return answers;
+  return results;
 }
 
 interface Table {

@@ -58,7 +58,7 @@ const mostAttempts = 10;
  * setting of a migration can change their meaning. It does not own its connection.
  */
 export class Journal {
-  readonly #place: JournalPlace;
+  readonly #location: JournalPlace;
   /** An applied schema change that is not recorded as applied yet. */
   #deferred: RowKey | undefined;
   /** The statement whose row was begun together with the end of the previous one. */
@@ -67,7 +67,7 @@ export class Journal {
   #open: Statement | undefined;
 
   constructor(connection: Connection, database: string) {
-    this.#place = journalPlace(connection, database);
+    this.#location = journalPlace(connection, database);
   }
 
   /**
@@ -75,22 +75,22 @@ export class Journal {
    * SELECT.
    */
   rows(): Promise<JournalRow[]> {
-    return readRows(this.#place);
+    return readRows(this.#location);
   }
 
   /** Returns a statement's stored text and changes. They are empty for a row from an older release. */
   details(version: string, statement: number): Promise<JournalDetails> {
-    return readDetails(this.#place, version, statement);
+    return readDetails(this.#location, version, statement);
   }
 
   /** Returns the versions that were recorded as applied without being run, and how. */
   counted(): Promise<ReadonlyMap<string, Counted>> {
-    return readCounted(this.#place);
+    return readCounted(this.#location);
   }
 
   /** Returns a backfill statement's progress, or undefined before its first chunk. */
   chunks(key: RowKey): Promise<ChunkProgress | undefined> {
-    return readChunks(this.#place, key);
+    return readChunks(this.#location, key);
   }
 
   /**
@@ -98,12 +98,12 @@ export class Journal {
    * transaction.
    */
   async hasBegun(key: RowKey): Promise<boolean> {
-    return (await readStanding(this.#place, key)).began;
+    return (await readStanding(this.#location, key)).began;
   }
 
   /** Creates the table, or upgrades an older release's. */
   prepare(): Promise<void> {
-    return prepareJournal(this.#place);
+    return prepareJournal(this.#location);
   }
 
   /**
@@ -111,7 +111,7 @@ export class Journal {
    * fail. Rows from an older release keep their epoch of 0.
    */
   async takeOver(lease: HeldLease): Promise<void> {
-    await this.#withLease(lease, () => takeOverRunning(this.#place, lease));
+    await this.#withLease(lease, () => takeOverRunning(this.#location, lease));
   }
 
   /**
@@ -147,7 +147,7 @@ export class Journal {
    * @throws LeaseLost
    */
   async beginning(key: RowKey, lease: HeldLease): Promise<void> {
-    await this.#write([begin, beganWrite(this.#place.table, key, lease)]);
+    await this.#write([begin, beganWrite(this.#location.table, key, lease)]);
   }
 
   /**
@@ -176,7 +176,7 @@ export class Journal {
    * @throws LeaseLost
    */
   async finishChunk(key: RowKey, progress: ChunkProgress, lease: HeldLease): Promise<void> {
-    await this.#write([chunksWrite(this.#place.table, key, lease, JSON.stringify(progress)), commit]);
+    await this.#write([chunksWrite(this.#location.table, key, lease, JSON.stringify(progress)), commit]);
   }
 
   /**
@@ -207,21 +207,21 @@ export class Journal {
     this.#begun = undefined;
     this.#open = undefined;
     await this.#withLease(lease, async () => {
-      const { state, epoch } = await readStanding(this.#place, key);
+      const { state, epoch } = await readStanding(this.#location, key);
       const isRunning = state === 'running' && epoch === lease.epoch;
       const running = isRunning ? [] : [this.#running(key, expected, { lease, began: false })];
-      await this.#write([...running, failedWrite(this.#place.table, key, lease, message)]);
+      await this.#write([...running, failedWrite(this.#location.table, key, lease, message)]);
     });
   }
 
   /** Assigns a file's applied statements to its new content, after its later statements were edited. */
   async adopt(file: MigrationFile, lease: HeldLease): Promise<void> {
-    await this.#withLease(lease, () => adoptFile(this.#place, file));
+    await this.#withLease(lease, () => adoptFile(this.#location, file));
   }
 
   /** Deletes a repeatable file's rows, so that it runs again from its first statement. */
   async forget(version: string, lease: HeldLease): Promise<void> {
-    await this.#withLease(lease, () => forgetVersion(this.#place, version));
+    await this.#withLease(lease, () => forgetVersion(this.#location, version));
   }
 
   /**
@@ -230,7 +230,7 @@ export class Journal {
    */
   async countAsApplied(counting: Counting, lease: HeldLease, more: () => Promise<void>): Promise<void> {
     await this.#withLease(lease, async () => {
-      await countFiles(this.#place, counting, lease);
+      await countFiles(this.#location, counting, lease);
       await more();
     });
   }
@@ -240,7 +240,7 @@ export class Journal {
    * @returns whether there was a statement to repair
    */
   async repair(repair: Repair, lease: HeldLease): Promise<boolean> {
-    return this.#withLease(lease, () => writeRepair(this.#place, repair, lease));
+    return this.#withLease(lease, () => writeRepair(this.#location, repair, lease));
   }
 
   /**
@@ -276,20 +276,20 @@ export class Journal {
         return await work();
       } catch (error) {
         if (!isCollision(error) || attempt === mostAttempts) throw error;
-        await this.#place.connection.query('ROLLBACK');
+        await this.#location.connection.query('ROLLBACK');
       }
     }
   }
 
   #running(key: RowKey, expected: Expectation, by: { lease: HeldLease; began: boolean }): Write {
-    return runningWrite(this.#place.table, key, expected, by);
+    return runningWrite(this.#location.table, key, expected, by);
   }
 
   #applied(key: RowKey, lease: HeldLease): Write {
-    return appliedWrite(this.#place.table, key, lease);
+    return appliedWrite(this.#location.table, key, lease);
   }
 
   async #write(writes: readonly Write[]): Promise<void> {
-    await writeAtOnce(this.#place.connection, writes);
+    await writeAtOnce(this.#location.connection, writes);
   }
 }

@@ -159,7 +159,7 @@ export async function foreseePlan(request: ForesightRequest): Promise<Foresight>
   const { connection, database } = site;
   const applied = appliedSteps(set, planned);
   const pending = pendingSteps(planned);
-  const foresight = await foresee({
+  const prediction = await foresee({
     shadow,
     connection,
     database,
@@ -171,13 +171,13 @@ export async function foreseePlan(request: ForesightRequest): Promise<Foresight>
     settings: planned[0]?.session ?? [],
     signal,
   });
-  if (foresight.kind === 'unknown') return foresight;
+  if (prediction.kind === 'unknown') return prediction;
   const known = await readKnown(site, live.objects);
-  const { steps, drift } = foresight;
+  const { steps, drift } = prediction;
   const problems = changesOfOthers(pending, (index) => steps.known(index), known.others);
   if (problems.length > 0) {
     await steps.abandon();
     throw new MigrationRefused(problems);
   }
-  return { ...foresight, drift: unknownDrift(drift, known) };
+  return { ...prediction, drift: unknownDrift(drift, known) };
 }

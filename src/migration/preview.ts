@@ -58,7 +58,7 @@ export async function previewMigrations(options: PreviewOptions): Promise<Previe
     if (pendingSteps(plan.files).length === 0) return { statements: [], drift: [] };
     const session = await readSession(connection);
     const request = { site, set, session, shadow, planned: plan.files, rows, live, signal };
-    const { planned, foresight: seen } = await foreseeGuarded(request, await readOwnTopology(connection));
+    const { planned, prediction: seen } = await foreseeGuarded(request, await readOwnTopology(connection));
     const pending = pendingSteps(planned);
     const steps = seen.kind === 'known' ? seen.steps : undefined;
     const withoutShadow = seen.kind === 'known' ? await seen.steps.finish() : seen.reason;

@@ -158,10 +158,10 @@ async function applyPending(site: Site, run: Run): Promise<AppliedFile[]> {
  * Reports the notes that precede the run.
  * @returns the shadow's predictions
  */
-function announce({ foresight, notes }: GuardedPlan, progress: ReportProgress): ForeseenSteps | undefined {
-  for (const text of [foresightNote(foresight), ...notes])
+function announce({ prediction, notes }: GuardedPlan, progress: ReportProgress): ForeseenSteps | undefined {
+  for (const text of [foresightNote(prediction), ...notes])
     if (text !== undefined) progress({ kind: 'note', text });
-  return foresight.kind === 'known' ? foresight.steps : undefined;
+  return prediction.kind === 'known' ? prediction.steps : undefined;
 }
 
 /** Waits for the dry run, because its result is cached only if it finishes. */
@@ -222,11 +222,11 @@ async function tellRest({ connection, journal, lease }: Workplace): Promise<void
 }
 
 /** Returns the message about the dry run, if there is anything to say before the statements run. */
-function foresightNote(foresight: Foresight): string | undefined {
-  if (foresight.kind === 'unknown')
-    return `no dry run on a shadow database (${foresight.reason}): an interrupted statement will be judged by its keywords`;
-  if (foresight.drift.length === 0) return undefined;
-  const names = foresight.drift.map(({ object }) => object).join(', ');
+function foresightNote(prediction: Foresight): string | undefined {
+  if (prediction.kind === 'unknown')
+    return `no dry run on a shadow database (${prediction.reason}): an interrupted statement will be judged by its keywords`;
+  if (prediction.drift.length === 0) return undefined;
+  const names = prediction.drift.map(({ object }) => object).join(', ');
   return `the schema differs from what the files produce: ${names}`;
 }
 

@@ -102,14 +102,14 @@ function tellingFailuresOnce(waiting: ReportWait): ReportWait {
 }
 
 /** An unreachable database is waited for like one that has not been migrated. */
-async function askOnce(question: {
+async function askOnce(options: {
   url: string;
   set: MigrationSet;
   signal: AbortSignal;
 }): Promise<WaitVerdict> {
-  const signal = AbortSignal.any([question.signal, AbortSignal.timeout(lookMs)]);
+  const signal = AbortSignal.any([options.signal, AbortSignal.timeout(lookMs)]);
   try {
-    return waitVerdict(await migrationStatus({ ...question, signal, forInstances: true }));
+    return waitVerdict(await migrationStatus({ ...options, signal, forInstances: true }));
   } catch (error) {
     if (error instanceof UserError || !(error instanceof OperationError)) throw error;
     return { kind: 'wait', missing: error.message };

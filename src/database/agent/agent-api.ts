@@ -85,13 +85,13 @@ export function agentApi(
     const { member } = agent;
     const isEncrypted = hasCertificate(c);
     const secret = /^Bearer (.*)$/.exec(c.req.header('authorization') ?? '')?.[1] ?? '';
-    if (member === undefined || !(await member.logins.mayCopy({ secret, isEncrypted })))
+    if (member === undefined || !(await member.logins.mayClone({ secret, isEncrypted })))
       return c.text(ONLY_MEMBERS, 403);
     if (!member.mayDonate) return c.text('its data is not verified to be up to date', 503);
     return stream(c, async (out) => {
       const gone = new AbortController();
       out.onAbort(() => gone.abort());
-      await member.sendCopy((data) => out.pipe(Readable.toWeb(data)), gone.signal);
+      await member.serveClone((data) => out.pipe(Readable.toWeb(data)), gone.signal);
     });
   });
   api.get('/live', (c) => c.text('live'));

@@ -189,7 +189,7 @@ export class AgentMember {
       folder: settings.dataFolder,
       scratch: settings.scratchFolder,
       searchPath,
-      requestCopy: async ({ id }, signal) => requestCopy(await this.logins.copyRequest(id), signal),
+      openCloneStream: async ({ id }, signal) => requestCopy(await this.logins.cloneRequest(id), signal),
     };
   }
 
@@ -356,7 +356,7 @@ export class AgentMember {
     return this.logins.withCertificates(accounts);
   }
 
-  async sendCopy(send: (stream: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
+  async serveClone(send: (stream: Readable) => Promise<void>, signal: AbortSignal): Promise<void> {
     const { settings, searchPath, log } = this.#deps;
     const { admin } = this.#accounts;
     const session = await this.#server.connect(admin, SESSION_TIMEOUT);

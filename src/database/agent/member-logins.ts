@@ -50,7 +50,7 @@ export class MemberLogins {
   }
 
   /** Builds the request for a clone from a donor. */
-  async copyRequest(id: string): Promise<CopyRequest> {
+  async cloneRequest(id: string): Promise<CopyRequest> {
     const { self, members } = this.#deps;
     const certificate = (await members.lacksCertificate(id)) ? undefined : await this.certificate();
     const { host, agentPort } = members.of(id);
@@ -61,7 +61,7 @@ export class MemberLogins {
    * Authorizes a clone request. The requester needs a member's password, and also the certificate if that member has
    * it.
    */
-  async mayCopy({ secret, isEncrypted }: Asker): Promise<boolean> {
+  async mayClone({ secret, isEncrypted }: Asker): Promise<boolean> {
     const { members } = this.#deps;
     const proves = ({ password, also = [] }: Account): boolean => [password, ...also].includes(secret);
     const member = members.all.find(({ id }) => proves(this.replica(id)));

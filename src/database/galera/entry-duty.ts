@@ -202,7 +202,7 @@ export class EntryDuty {
     this.#backOff();
     log(`clones the data of ${from}`);
     this.#isCloning = true;
-    await server.copyFrom(member, { isRedundant }).catch((error: unknown) => {
+    await server.cloneFrom(member, { isRedundant }).catch((error: unknown) => {
       this.#isCloning = false;
       throw error;
     });

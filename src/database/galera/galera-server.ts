@@ -85,7 +85,7 @@ export class GaleraServer {
   }
 
   /** Replaces the data with a clone of another member's. */
-  async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
+  async cloneFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
     const { place, signal } = this.#deps;
     await receiveCopy(member, place, { inspect: async () => undefined, isRedundant }, signal);
     this.process.acceptDamage();

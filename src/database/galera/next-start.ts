@@ -51,12 +51,12 @@ export interface Situation {
   readonly isInTurn: boolean;
 }
 
-export function nextStart(situation: Situation): NextStart {
-  const { self, others, lease } = situation;
+export function nextStart(view: Situation): NextStart {
+  const { self, others, lease } = view;
   const parts = others.filter(({ isPart }) => isPart);
-  if (parts.length > 0) return joining(situation, parts);
-  const first = newCluster(lease, reportsOf(situation));
-  if (first?.kind !== 'begin') return first ?? again(situation);
+  if (parts.length > 0) return joining(view, parts);
+  const first = newCluster(lease, reportsOf(view));
+  if (first?.kind !== 'begin') return first ?? again(view);
   return first.id === self.id ? { kind: 'begin-anew' } : { kind: 'wait', for: first.id };
 }
 
@@ -73,16 +73,16 @@ export function reportsOf({ self, others, order }: Situation): Reported[] {
 }
 
 /** A member joins by IST if another member still has the write-sets that it lacks. Otherwise it needs a clone. */
-function joining(situation: Situation, parts: readonly Standing[]): NextStart {
-  const { position } = situation.self;
+function joining(view: Situation, parts: readonly Standing[]): NextStart {
+  const { position } = view.self;
   if (position === undefined) return { kind: 'wait' };
   const alike = parts.filter((part) => part.position?.uuid === position?.uuid);
-  if (position === null || alike.length === 0) return copying(situation, parts);
+  if (position === null || alike.length === 0) return copying(view, parts);
   const { seqno } = position;
   // A member that is ahead of all others has only applied faster, so it waits for them.
   if (alike.every((part) => (part.position?.seqno ?? 0) < seqno)) return { kind: 'wait' };
-  if (!alike.some(({ keptFrom = Infinity }) => keptFrom <= seqno + 1)) return copying(situation, parts);
-  const first = situation.isInTurn ? joinsBefore(situation) : undefined;
+  if (!alike.some(({ keptFrom = Infinity }) => keptFrom <= seqno + 1)) return copying(view, parts);
+  const first = view.isInTurn ? joinsBefore(view) : undefined;
   return first === undefined ? { kind: 'join' } : { kind: 'wait', for: first.id };
 }
 
@@ -90,10 +90,10 @@ function joining(situation: Situation, parts: readonly Standing[]): NextStart {
  * Chooses a donor, preferably not the writer. Members clone one at a time, because a donor can hang forever if another
  * server joins during the clone (see stuck-copy.ts).
  */
-function copying(situation: Situation, parts: readonly Standing[]): NextStart {
-  const { self, others, lease, isInTurn } = situation;
+function copying(view: Situation, parts: readonly Standing[]): NextStart {
+  const { self, others, lease, isInTurn } = view;
   const busy = others.find(
-    (other) => !other.isPart && (other.copies === true || (isInTurn && isReady(other, situation))),
+    (other) => !other.isPart && (other.copies === true || (isInTurn && isReady(other, view))),
   );
   if (busy !== undefined) return { kind: 'wait', for: busy.id };
   const intact = parts.filter(({ data }) => data?.damage === undefined);

@@ -272,7 +272,7 @@ export class AgentServer implements MemberServer {
     await this.#noteBoot();
   }
 
-  async copyFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
+  async cloneFrom(member: MemberAddress, { isRedundant }: { readonly isRedundant: boolean }): Promise<void> {
     const { place, onReplace, signal } = this.#deps;
     const inspect = async (copy: string): Promise<string> => {
       const position = await copiedPosition(copy);

@@ -142,7 +142,7 @@ export class CloneDuty {
     const { failure, isRedundant } = this.#due;
     log(`clones the data of ${donor.id}`);
     this.#prefersPrimary = donor.id !== primary;
-    await server.copyFrom(donor, { isRedundant });
+    await server.cloneFrom(donor, { isRedundant });
     this.#prefersPrimary = false;
     // The epoch is stamped once the server follows a primary.
     await server.noteHistory(history, 0);

@@ -19,7 +19,7 @@ export interface CopyPlace extends ToolPlace {
   /** The server's own folder. */
   readonly folder: string;
   /** Requests the stream from the donor's agent. */
-  readonly requestCopy: (member: MemberAddress, signal: AbortSignal) => Promise<Readable>;
+  readonly openCloneStream: (member: MemberAddress, signal: AbortSignal) => Promise<Readable>;
 }
 
 /** The file in which mariadb-backup records the clone's position. Its name depends on the release. */
@@ -77,12 +77,12 @@ export async function receiveCopy<T>(
   { inspect, isRedundant }: Cloning<T>,
   signal: AbortSignal,
 ): Promise<T> {
-  const { folder, requestCopy } = place;
+  const { folder, openCloneStream } = place;
   await mkdir(folder, { recursive: true, mode: 0o700 });
   const { data } = serverPaths(folder);
   const unfinished = await unfinishedFolder(data);
   try {
-    const stream = await requestCopy(member, signal);
+    const stream = await openCloneStream(member, signal);
     const { child, done } = startTool(['mbstream', '-x', '-C', unfinished], place, signal);
     if (child.stdin === null) throw new OperationError('mbstream has no input');
     await Promise.all([pipeline(stream, child.stdin), done]).catch(async (error: unknown) => {

@@ -127,7 +127,7 @@ export interface MemberServer {
    * Replaces the data with a clone of another member's. The former data is kept, unless the donor is known to have all
    * of it.
    */
-  copyFrom(member: MemberAddress, former: { readonly isRedundant: boolean }): Promise<void>;
+  cloneFrom(member: MemberAddress, former: { readonly isRedundant: boolean }): Promise<void>;
 }
 
 /** A running server: its admin session and its run id. */

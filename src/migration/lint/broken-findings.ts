@@ -23,7 +23,7 @@ const guess = {
 /** Returns one finding for each combination of step, rule and error. */
 export function brokenFindings(
   broken: readonly Broken[],
-  circumstances: ReadonlyMap<Step, Circumstances>,
+  traits: ReadonlyMap<Step, Circumstances>,
 ): Finding[] {
   const groups = Map.groupBy(
     broken,
@@ -43,7 +43,7 @@ export function brokenFindings(
       findingOf(step, {
         rule: ruleOf[how],
         uses,
-        ...circumstances.get(step),
+        ...traits.get(step),
         ...(code === undefined ? {} : { code }),
         ...(first.isGuess === true ? guess : {}),
       }),

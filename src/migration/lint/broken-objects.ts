@@ -24,22 +24,22 @@ interface BrokenObject {
 }
 
 export class BrokenObjects {
-  readonly #place: ObjectsPlace;
+  readonly #context: ObjectsPlace;
   /** An object can have several entries, if it broke for one reason after another. */
   #broken: readonly BrokenObject[];
 
-  private constructor(place: ObjectsPlace, reasons: ReadonlyMap<string, string>) {
-    this.#place = place;
+  private constructor(context: ObjectsPlace, reasons: ReadonlyMap<string, string>) {
+    this.#context = context;
     this.#broken = [...reasons].map(([object, reason]) => ({ object, reason }));
   }
 
-  static async begin(place: ObjectsPlace, schema: Schema): Promise<BrokenObjects> {
-    return new BrokenObjects(place, await readBroken(place, schema));
+  static async begin(context: ObjectsPlace, schema: Schema): Promise<BrokenObjects> {
+    return new BrokenObjects(context, await readBroken(context, schema));
   }
 
   /** Call it after each statement that changed the schema, with the new schema. */
   async after(step: Step, schema: Schema): Promise<void> {
-    const reasons = await readBroken(this.#place, schema);
+    const reasons = await readBroken(this.#context, schema);
     const still = this.#broken.filter(({ object }) => reasons.has(object));
     const isNew = ([object, reason]: readonly [string, string]): boolean =>
       !still.some((one) => one.object === object && one.reason === reason);

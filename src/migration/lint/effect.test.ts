@@ -57,9 +57,6 @@ test('two changes to one table are distinguished by their values', () => {
         ['points', points],
       ],
     ]);
-  assert.equal(
-    describeEffects(change('0'), change(null)),
-    'writes to users: points null instead of "0"',
-  );
+  assert.equal(describeEffects(change('0'), change(null)), 'writes to users: points null instead of "0"');
   assert.match(describeEffects(change('0'), undefined), /^writes nothing instead of \["users"/);
 });

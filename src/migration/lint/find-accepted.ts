@@ -30,15 +30,15 @@ export async function findAccepted(
   const known = new Set([keyOf(first)]);
   for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
     const candidates = others(next);
-    const complaints = await tryAll(candidates);
-    const accepted = complaints.indexOf(undefined);
+    const signatures = await tryAll(candidates);
+    const accepted = signatures.indexOf(undefined);
     if (accepted !== -1) return candidates[accepted];
     for (const [index, candidate] of candidates.entries()) {
-      const complaint = complaints[index];
-      const key = keyOf(complaint);
-      if (!complaint || known.has(key) || known.size > mostComplaints) continue;
+      const signature = signatures[index];
+      const key = keyOf(signature);
+      if (!signature || known.has(key) || known.size > mostComplaints) continue;
       // Other errors, such as a value that is too long, are dead ends.
-      if (!isAboutRows(complaint) && complaint.code !== first?.code) continue;
+      if (!isAboutRows(signature) && signature.code !== first?.code) continue;
       known.add(key);
       waiting.push(candidate);
     }
@@ -46,6 +46,6 @@ export async function findAccepted(
   return undefined;
 }
 
-function keyOf(complaint: Complaint | undefined): string {
-  return JSON.stringify(complaint);
+function keyOf(signature: Complaint | undefined): string {
+  return JSON.stringify(signature);
 }

@@ -63,26 +63,26 @@ export async function lintMigrations(options: LintOptions): Promise<LintReport> 
     throw new UserError(
       'a recording is tried on the schema that the running version has: name the database in DATABASE_URL, or the last applied version with --from',
     );
-  const situation =
+  const input =
     url === undefined
       ? await fromFiles({ set, from, searchPath: shadow.searchPath })
       : await withTarget({ url, signal }, ({ connection, database }) =>
           fromDatabase(connection, database, set),
         );
-  if (situation.pending.length === 0)
+  if (input.pending.length === 0)
     return { findings: [], unchecked: [], statements: 0, tried: 0, untried: [] };
-  return lintOnShadow(options, situation);
+  return lintOnShadow(options, input);
 }
 
 /**
  * A statement may fail only because of synthetic rows. It is then retried without them, starting with the tables that
  * it names.
  */
-async function lintOnShadow(options: LintOptions, situation: Situation): Promise<LintReport> {
+async function lintOnShadow(options: LintOptions, input: Situation): Promise<LintReport> {
   const unfilled = new Set<string>();
   const open: string[] = [];
   for (;;) {
-    const { report, failure, filled } = await lintOnce(options, situation, unfilled);
+    const { report, failure, filled } = await lintOnce(options, input, unfilled);
     if (!failure) return { ...report, unchecked: [...report.unchecked, ...open] };
     const { step, code, message } = failure;
     if (filled.length === 0 || isAboutNames(code)) return report;
@@ -129,16 +129,16 @@ function namedTimeZones(
 /** @param unfilled the tables that get no synthetic rows */
 function lintOnce(
   { signal, shadow: where, recording, topology }: LintOptions,
-  situation: Situation,
+  input: Situation,
   unfilled: ReadonlySet<string>,
 ): Promise<Linted> {
-  const { live, pending } = situation;
-  const timeZones = namedTimeZones(situation, recording);
+  const { live, pending } = input;
+  const timeZones = namedTimeZones(input, recording);
   return withShadow({ ...where, live, timeZones, signal }, async (shadow) => {
-    const own = situation.session ?? (await readSession(await shadow.connect()));
+    const own = input.session ?? (await readSession(await shadow.connect()));
     const session = { ...own, wait_timeout: patientSeconds };
     const connections = await openConnections(shadow, session);
-    const copied = await makeSchema(connections, situation, { session, shadow });
+    const copied = await makeSchema(connections, input, { session, shadow });
     const { application } = connections;
     const { rows = [], statements = [] } = recording ?? {};
     await insertRows(application, rows);
@@ -146,12 +146,12 @@ function lintOnce(
     const baseline = await observeBaseline(application, { database: live.database, signal }, statements);
     const place = {
       ...connections,
-      ...situation,
+      ...input,
       database: live.database,
       session,
       signal,
       madeUp: filled,
-      topology: topology ?? situation.topology,
+      topology: topology ?? input.topology,
       stopsCluster: live.stopsCluster === true,
     };
     const linted = await lintSteps(place, pending, baseline);

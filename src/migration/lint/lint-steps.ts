@@ -24,7 +24,7 @@ export interface LintedSteps {
 
 /** Returns the findings for `steps`, in order. It stops at a failing statement, unless the file allows the failure. */
 export async function lintSteps(
-  place: LintPlace,
+  context: LintPlace,
   steps: readonly Step[],
   baseline: Baseline,
 ): Promise<LintedSteps> {
@@ -32,17 +32,24 @@ export async function lintSteps(
   const changing: ChangingStep[] = [];
   let failure: LintedSteps['failure'];
   let file: MigrationFile | undefined;
-  let known: Known = { schema: await readSchema(place.application, place.database), sizes: place.sizes };
-  const running = new RunningVersion({ ...place, isStrict: isStrict(place.session) }, baseline, known.schema);
-  const objects = await BrokenObjects.begin(place, known.schema);
+  let known: Known = {
+    schema: await readSchema(context.application, context.database),
+    sizes: context.sizes,
+  };
+  const running = new RunningVersion(
+    { ...context, isStrict: isStrict(context.session) },
+    baseline,
+    known.schema,
+  );
+  const objects = await BrokenObjects.begin(context, known.schema);
   for (const step of steps) {
-    place.signal.throwIfAborted();
+    context.signal.throwIfAborted();
     if (step.file !== file) {
-      await beginFile(place, step);
-      if (place.isAnyApplied === true) running.replace(known.schema);
+      await beginFile(context, step);
+      if (context.isAnyApplied === true) running.replace(known.schema);
     }
     file = step.file;
-    const done = await runStep(place, step, known);
+    const done = await runStep(context, step, known);
     findings.push(...done.found.map((found) => findingOf(step, found)));
     if (done.error && !isAllowed(step)) {
       failure = { step, ...done.error };
@@ -58,7 +65,7 @@ export async function lintSteps(
     ...findings,
     ...objects.findings(),
     ...running.findings(known.schema),
-    ...unsafeTables(place, changing),
+    ...unsafeTables(context, changing),
   ];
   return {
     findings: all.toSorted((a, b) => order(steps, a) - order(steps, b)),

@@ -9,22 +9,22 @@ import type { Standing } from './standing.ts';
 import { tryVariations, type Tried } from './try-variations.ts';
 
 export interface RefusedRequest {
-  readonly standings: readonly Standing[];
+  readonly trackers: readonly Standing[];
   /** The statements that have already been reported for this step. */
   readonly deviating: ReadonlySet<RecordedStatement>;
-  readonly circumstances: Circumstances;
+  readonly traits: Circumstances;
 }
 
 /** Tries value variations on the statements that still work with their recorded values. */
 export async function refusedValues(
   { application, signal }: ReplayPlace,
   step: Step,
-  { standings, deviating, circumstances }: RefusedRequest,
+  { trackers, deviating, traits }: RefusedRequest,
 ): Promise<Finding[]> {
   const uses = new Map<number | undefined, Use[]>();
-  for (const standing of standings) {
+  for (const tracker of trackers) {
     signal.throwIfAborted();
-    const { known, sent, tried, refusal } = standing;
+    const { known, sent, tried, refusal } = tracker;
     if (refusal !== undefined || tried.length === 0) continue;
     const again = await tryVariations(
       application,
@@ -32,10 +32,10 @@ export async function refusedValues(
       tried.map(({ variation }) => variation),
     );
     // A variation that is refused here is dropped, so that it is not reported again.
-    standing.tried = again.filter(({ isRefused }) => !isRefused);
+    tracker.tried = again.filter(({ isRefused }) => !isRefused);
     for (const { was, is } of changedOutcomes(tried, again)) {
       if (!is.isRefused && deviating.has(known.recorded)) continue;
-      const code = is.complaint?.code;
+      const code = is.signature?.code;
       uses.set(code, [...(uses.get(code) ?? []), useOf(known.recorded, describe(was, is))]);
     }
   }
@@ -43,7 +43,7 @@ export async function refusedValues(
     findingOf(step, {
       rule: 'refuses-values',
       uses,
-      ...circumstances,
+      ...traits,
       ...(code === undefined ? {} : { code }),
     }),
   );
@@ -62,7 +62,7 @@ export function changedOutcomes(before: readonly Tried[], after: readonly Tried[
   for (const [index, is] of after.entries()) {
     const was = before[index];
     if (!was || is.outcome === was.outcome) continue;
-    const kind = JSON.stringify(is.complaint);
+    const kind = JSON.stringify(is.signature);
     if (!found.has(kind)) found.set(kind, { was, is });
   }
   return [...found.values()].slice(0, mostShown);

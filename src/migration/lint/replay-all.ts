@@ -17,7 +17,7 @@ export interface ReplayPlace {
 }
 
 export interface ReplayRequest extends Omit<Moment, 'readable' | 'rows'> {
-  readonly standings: readonly Standing[];
+  readonly trackers: readonly Standing[];
   /** The tables that the running version knows, with their rows before the statement. */
   readonly seen: SeenRows;
 }
@@ -26,7 +26,7 @@ export interface SeenRows {
   readonly tables: readonly KnownTable[];
   readonly rows: TableRows;
   /** The names of the tables with synthetic rows. */
-  readonly madeUp: readonly string[];
+  readonly synthetic: readonly string[];
 }
 
 export interface Replayed {
@@ -39,7 +39,7 @@ export interface Replayed {
 /** Replays each statement once. */
 export async function replayAll(
   { application, database, signal }: ReplayPlace,
-  { standings, seen, ...moment }: ReplayRequest,
+  { trackers, seen, ...moment }: ReplayRequest,
 ): Promise<Replayed> {
   const tables = await readableTables(application, database, seen.tables);
   const replaying = await beginReplay(application, tables);
@@ -47,15 +47,15 @@ export async function replayAll(
     ({ name }) => replaying.rows[tables.findIndex((one) => one.name === name)] ?? [],
   );
   const changes = moment.isData
-    ? rowChangesOf(effectOf(seen.tables, seen.rows, rows), seen.madeUp)
+    ? rowChangesOf(effectOf(seen.tables, seen.rows, rows), seen.synthetic)
     : noRowChanges;
   const readable = namesOf(tables);
   const broken: Broken[] = [];
-  for (const standing of standings) {
+  for (const tracker of trackers) {
     signal.throwIfAborted();
-    const seenBy = standing.known.isWrite ? replaying : { connection: application, tables: [], rows: [] };
-    const observed = await sendAgain(seenBy, standing, moment.isData);
-    broken.push(...observeAfter(standing, observed, { ...moment, rows: changes, readable }));
+    const seenBy = tracker.known.isWrite ? replaying : { connection: application, tables: [], rows: [] };
+    const observed = await sendAgain(seenBy, tracker, moment.isData);
+    broken.push(...observeAfter(tracker, observed, { ...moment, rows: changes, readable }));
   }
   return { broken, rows };
 }
@@ -64,15 +64,15 @@ export async function replayAll(
  * Replays one statement. A migration may insert a row that collides with a synthetic value, and then the table is
  * emptied first. A statement with a name has hand-written values, so its collisions are real.
  */
-async function sendAgain(place: Replay, standing: Standing, isData: boolean): Promise<Observation> {
-  const { known, sent, refusal } = standing;
+async function sendAgain(place: Replay, tracker: Standing, isData: boolean): Promise<Observation> {
+  const { known, sent, refusal } = tracker;
   const observed = await replay(place, sent);
   const isMadeUp = isData && refusal === undefined && known.recorded.name === undefined;
   if (!isMadeUp || observed.kind === 'done' || observed.code !== duplicateEntry) return observed;
   for (const candidate of withRoom(known.recorded, place.tables)) {
     const again = await replay(place, candidate);
     if (again.kind === 'refused') continue;
-    standing.sent = candidate;
+    tracker.sent = candidate;
     return again;
   }
   return observed;

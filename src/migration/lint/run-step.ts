@@ -30,10 +30,10 @@ export interface RunStep extends Known {
   readonly error?: NonNullable<Trial['error']>;
 }
 
-export async function runStep(place: LintPlace, step: Step, known: Known): Promise<RunStep> {
-  const { application, database, migrator } = place;
+export async function runStep(context: LintPlace, step: Step, known: Known): Promise<RunStep> {
+  const { application, database, migrator } = context;
   const sequences = await readSequences(application, known.schema);
-  const locked = await lockedFinding(place, step, known.sizes);
+  const locked = await lockedFinding(context, step, known.sizes);
   const trial = await tryStatement(migrator, step.statement.sql);
   if (trial.error) {
     const found: Found[] = [{ rule: 'fails', message: trial.error.message }];
@@ -46,7 +46,7 @@ export async function runStep(place: LintPlace, step: Step, known: Known): Promi
     rule: 'restarts-sequence',
     message: `the sequence ${name} goes back`,
   }));
-  const lock = await lockCost(place, step, { trial, before: known.schema, changed, sizes });
+  const lock = await lockCost(context, step, { trial, before: known.schema, changed, sizes });
   return { schema, sizes, changed, found: [...back, ...lock, ...locked] };
 }
 
@@ -59,11 +59,11 @@ interface Cost {
 
 /** Returns the finding for a costly table change, with advice. */
 async function lockCost(
-  place: LintPlace,
+  context: LintPlace,
   { statement: { sql } }: Step,
   { trial, before, changed, sizes }: Cost,
 ): Promise<Found[]> {
-  const stopsCluster = place.stopsCluster === true;
+  const stopsCluster = context.stopsCluster === true;
   const altered = [...trial.anew, ...changedTables(changed)];
   const found = lockFinding(trial, { altered, stopsCluster, ...(sizes ? { sizes } : {}) });
   if (!found) return [];
@@ -71,7 +71,7 @@ async function lockCost(
     return [
       { ...found, rewrite: 'remove its LOCK clause, so that the server takes the weakest lock it can' },
     ];
-  const costly = await findCostly(place, {
+  const costly = await findCostly(context, {
     sql,
     definition: before.get(`table ${alteredTable(sql)}`),
     isCostly: (part) => lockRule(part, stopsCluster) !== undefined,

@@ -33,7 +33,7 @@ export interface VersionPlace extends ReplayPlace {
 }
 
 export class RunningVersion {
-  readonly #place: VersionPlace;
+  readonly #context: VersionPlace;
   readonly #baseline: Baseline;
   readonly #trackers: readonly Standing[];
   readonly #isRecorded: boolean;
@@ -42,11 +42,11 @@ export class RunningVersion {
   #rows: TableRows;
   readonly #broken: Broken[] = [];
   readonly #lost: Lost[] = [];
-  readonly #circumstances = new Map<Step, Circumstances>();
+  readonly #traits = new Map<Step, Circumstances>();
 
   /** @param known the schema that the running version was written for */
-  constructor(place: VersionPlace, baseline: Baseline, known: Schema) {
-    this.#place = place;
+  constructor(context: VersionPlace, baseline: Baseline, known: Schema) {
+    this.#context = context;
     this.#baseline = baseline;
     this.#trackers = baseline.statements.map(standingOf);
     this.#isRecorded = baseline.statements.length + baseline.untried.length > 0;
@@ -65,7 +65,7 @@ export class RunningVersion {
    */
   async after(step: Step, change: Changed): Promise<Finding[]> {
     const names = lostNames({ known: this.#known, changed: change.changed });
-    this.#circumstances.set(step, circumstancesOf(change.changed, names));
+    this.#traits.set(step, circumstancesOf(change.changed, names));
     const unheard = this.#alreadyFailing();
     const found = this.#isRecorded ? await this.#send(step, change) : this.#requiredColumns(step, change);
     if (names.length > 0)
@@ -76,25 +76,25 @@ export class RunningVersion {
   /** Returns the findings that are known only after all statements have run. */
   findings(end: Schema): Finding[] {
     if (!this.#isRecorded) return lostFindings(this.#lost, end);
-    return brokenFindings([...this.#broken, ...namedUses(this.#lost, end)], this.#circumstances);
+    return brokenFindings([...this.#broken, ...namedUses(this.#lost, end)], this.#traits);
   }
 
   async #send(step: Step, { changed }: Changed): Promise<Finding[]> {
-    const standings = this.#trackers;
-    const seen = { tables: this.#baseline.tables, rows: this.#rows, madeUp: this.#place.madeUp ?? [] };
-    const { broken, rows } = await replayAll(this.#place, {
+    const trackers = this.#trackers;
+    const seen = { tables: this.#baseline.tables, rows: this.#rows, synthetic: this.#context.madeUp ?? [] };
+    const { broken, rows } = await replayAll(this.#context, {
       step,
-      standings,
+      trackers,
       seen,
       isData: changed.length === 0,
-      isOtherWay: isOtherWay(step.statement.sql, changed),
+      isPlanOnly: isOtherWay(step.statement.sql, changed),
     });
     this.#rows = rows;
     this.#broken.push(...broken);
-    const concerned = standings.filter(({ known }) => isConcerned(known.done.effect, changed));
+    const concerned = trackers.filter(({ known }) => isConcerned(known.done.effect, changed));
     const deviating = new Set(broken.map(({ recorded }) => recorded));
-    const circumstances = this.#circumstances.get(step) ?? circumstancesOf(changed, []);
-    return refusedValues(this.#place, step, { standings: concerned, deviating, circumstances });
+    const traits = this.#traits.get(step) ?? circumstancesOf(changed, []);
+    return refusedValues(this.#context, step, { trackers: concerned, deviating, traits });
   }
 
   /** Returns the statements whose replay shows nothing, because they already fail. */
@@ -109,7 +109,7 @@ export class RunningVersion {
 
   #requiredColumns(step: Step, { changed, schema }: Changed): Finding[] {
     // Outside strict mode the server supplies an implicit default.
-    if (!this.#place.isStrict) return [];
+    if (!this.#context.isStrict) return [];
     const columns = requiredColumns({ known: this.#known, changed }, schema);
     if (columns.length === 0 || step.file.phase === 'contract') return [];
     const message = `an INSERT that gives no value for ${columns.join(', ')} is refused from now on`;

@@ -70,7 +70,7 @@ async function acceptedTogether(
         sent,
         candidates.map((parameters) => [parameters]),
       );
-      return tried.map(({ complaint }) => complaint);
+      return tried.map(({ signature }) => signature);
     },
   });
   return found ? [found] : [];

@@ -22,11 +22,11 @@ import type { Situation } from './situation.ts';
  */
 export async function makeSchema(
   { migrator, application }: Connections,
-  situation: Situation,
+  input: Situation,
   { session, shadow }: { readonly session: SessionSettings; readonly shadow: ShadowServer },
 ): Promise<string[]> {
-  const { applied, live, schema } = situation;
-  await shareFile(application, allSql(situation));
+  const { applied, live, schema } = input;
+  await shareFile(application, allSql(input));
   const failed = await runHistory(migrator, applied, session);
   if (failed !== undefined) await shadow.requireRoom();
   if (!schema) {

@@ -26,19 +26,19 @@ function begin(done: Done): Standing {
 
 /** Returns the findings after each observation. Each step is V2__x.sql:LINE, counting from 1. */
 function follow(
-  standing: Standing,
+  tracker: Standing,
   seen: readonly (Observation | { readonly data: Observation })[],
-  isOtherWay = false,
+  isPlanOnly = false,
 ): string[] {
   const broken = seen.flatMap((one, index) => {
     const step = { file: { file: 'V2__x.sql' }, statement: { line: index + 1 } } as Step;
     const [observed, isData] = 'data' in one ? [one.data, true] : [one, false];
-    return observeAfter(standing, observed, {
+    return observeAfter(tracker, observed, {
       step,
       readable: new Set(),
       isData,
       rows: noRowChanges,
-      isOtherWay,
+      isPlanOnly,
     });
   });
   return broken.map(

@@ -53,7 +53,7 @@ export interface Moment {
   /** How it changed them. */
   readonly rows: RowChanges;
   /** It changed only query plans. See circumstances.ts. */
-  readonly isOtherWay: boolean;
+  readonly isPlanOnly: boolean;
 }
 
 export function standingOf(known: Known): Standing {
@@ -64,29 +64,31 @@ export function standingOf(known: Known): Standing {
  * Records the statement's behavior after a step.
  * @returns how it broke at that step
  */
-export function observeAfter(standing: Standing, observed: Observation, moment: Moment): Broken[] {
-  if (observed.kind === 'done') return works(standing, observed, moment);
-  if (moment.isData) standing.hasOtherRows = true;
+export function observeAfter(tracker: Standing, observed: Observation, context: Moment): Broken[] {
+  if (observed.kind === 'done') return works(tracker, observed, context);
+  if (context.isData) tracker.hasOtherRows = true;
   const refusal = `${observed.code} ${observed.message}`;
-  if (standing.refusal === refusal) return [];
-  standing.refusal = refusal;
-  return deviate(standing, differences(comparedAt(standing, moment), standing.done, observed), moment);
+  if (tracker.refusal === refusal) return [];
+  tracker.refusal = refusal;
+  return deviate(tracker, differences(comparedAt(tracker, context), tracker.done, observed), context);
 }
 
-function works(standing: Standing, observed: Done, moment: Moment): Broken[] {
-  const compared = comparedAt(standing, moment);
-  const isData = moment.isData || standing.hasOtherRows === true;
+function works(tracker: Standing, observed: Done, context: Moment): Broken[] {
+  const compared = comparedAt(tracker, context);
+  const isData = context.isData || tracker.hasOtherRows === true;
   // The step inserted rows that the statement now also returns, which is tolerated.
   const isLonger = ({ isMore }: Difference): boolean => isData && isMore === true;
-  restore(standing, moment, ({ before }) => differences(compared, before, observed).every(isLonger));
-  const isOtherRows = isExcused(moment.rows, standing.done.effect);
+  restore(tracker, context, ({ before }) => differences(compared, before, observed).every(isLonger));
+  const isOtherRows = isExcused(context.rows, tracker.done.effect);
   const isTolerated = (one: Difference): boolean =>
-    isLonger(one) || (isOtherRows && one.how !== 'warning') || (moment.isOtherWay && one.isSameSize === true);
-  const found = differences(compared, standing.done, observed).filter((one) => !isTolerated(one));
-  const deviating = deviate(standing, found, moment);
-  standing.done = asKnown(standing.known.done, observed);
-  delete standing.refusal;
-  delete standing.hasOtherRows;
+    isLonger(one) ||
+    (isOtherRows && one.how !== 'warning') ||
+    (context.isPlanOnly && one.isSameSize === true);
+  const found = differences(compared, tracker.done, observed).filter((one) => !isTolerated(one));
+  const deviating = deviate(tracker, found, context);
+  tracker.done = asKnown(tracker.known.done, observed);
+  delete tracker.refusal;
+  delete tracker.hasOtherRows;
   return deviating;
 }
 
@@ -94,8 +96,8 @@ function works(standing: Standing, observed: Done, moment: Moment): Broken[] {
  * Closes the deviations that this step has undone: the first whose earlier behavior is back, all later ones, and every
  * error.
  */
-function restore(standing: Standing, { step }: Moment, isAsBefore: (broken: Deviation) => boolean): void {
-  const { deviations } = standing;
+function restore(tracker: Standing, { step }: Moment, isAsBefore: (broken: Deviation) => boolean): void {
+  const { deviations } = tracker;
   const first = deviations.findIndex(isAsBefore);
   const kept = deviations.filter(
     ({ difference }, index) => difference.how !== 'error' && (first === -1 || index < first),
@@ -103,12 +105,12 @@ function restore(standing: Standing, { step }: Moment, isAsBefore: (broken: Devi
   for (const broken of deviations)
     if (!kept.includes(broken)) broken.until = `${step.file.file}:${step.statement.line}`;
   const [restored] = first === -1 ? [] : deviations.slice(first);
-  if (restored) standing.done = restored.before;
-  standing.deviations = kept;
+  if (restored) tracker.done = restored.before;
+  tracker.deviations = kept;
 }
 
-function deviate(standing: Standing, found: readonly Difference[], { step, rows }: Moment): Broken[] {
-  const { known, done: before } = standing;
+function deviate(tracker: Standing, found: readonly Difference[], { step, rows }: Moment): Broken[] {
+  const { known, done: before } = tracker;
   const broken = found.map((difference): Deviation => ({
     step,
     recorded: known.recorded,
@@ -116,7 +118,7 @@ function deviate(standing: Standing, found: readonly Difference[], { step, rows 
     before,
     ...(rows.isRemoving && rows.isMadeUp ? { isGuess: true } : {}),
   }));
-  standing.deviations = [...standing.deviations, ...broken];
+  tracker.deviations = [...tracker.deviations, ...broken];
   return broken;
 }
 

@@ -12,7 +12,7 @@ export interface Tried {
   readonly outcome: string;
   readonly isRefused: boolean;
   /** Set if the server refused it. */
-  readonly complaint?: Complaint;
+  readonly signature?: Complaint;
 }
 
 /** The connection must allow multiple statements. */

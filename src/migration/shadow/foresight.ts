@@ -95,8 +95,8 @@ export function isOpen({ after, error }: Rehearsed): boolean {
   return after === undefined || isSyntaxError(error);
 }
 
-export function openText({ file, statement }: Step, rehearsed: Rehearsed | undefined): string {
-  return `${file.file}:${statement.line} does not run on an empty database: ${rehearsed?.error ?? ''}`;
+export function openText({ file, statement }: Step, result: Rehearsed | undefined): string {
+  return `${file.file}:${statement.line} does not run on an empty database: ${result?.error ?? ''}`;
 }
 
 /** Compares the live schema with the result of a history. */
@@ -131,9 +131,9 @@ async function fromHistoryOrCopy(request: Question, settings: LiveSettings): Pro
     return { kind: 'known', steps: foreseen(history, applied.length), drift: [] };
   const drift = await driftOf(request, settings, await history.end);
   const copy = await rehearseOnce(request, settings, found, pending);
-  const rehearsing = { steps: endedSteps(copy), end: Promise.resolve(copy), abandon: () => undefined };
+  const inProgress = { steps: endedSteps(copy), end: Promise.resolve(copy), abandon: () => undefined };
   return copy.steps[0]?.before === found
-    ? { kind: 'known', steps: foreseen(rehearsing, 0), drift }
+    ? { kind: 'known', steps: foreseen(inProgress, 0), drift }
     : { kind: 'unknown', reason: 'the live schema could not be copied' };
 }
 

@@ -117,40 +117,40 @@ export interface RehearsalOptions {
  * @returns undefined if incremental schema reading missed a change
  */
 export async function rehearse(
-  stage: Stage,
+  context: Stage,
   steps: readonly Step[],
   { settings = [], thorough = false, onStep = () => undefined }: RehearsalOptions = {},
 ): Promise<Rehearsal | undefined> {
-  const connection = await stage.shadow.connect();
-  const reader = await beginReading(stage, thorough);
+  const connection = await context.shadow.connect();
+  const reader = await beginReading(context, thorough);
   const definitions = [...reader.known.values()];
   await shareFile(connection, [...definitions, ...steps.map(({ statement }) => statement.sql)]);
   const session = {
-    ...stage.session,
+    ...context.session,
     max_statement_time: statementSeconds,
     lock_wait_timeout: lockSeconds,
     wait_timeout: patientSeconds,
   };
-  const files = new RehearsedFiles(connection, { ...stage, session }, settings);
+  const files = new RehearsedFiles(connection, { ...context, session }, settings);
   let before = fingerprintOf(reader.known);
-  const rehearsed: Rehearsed[] = [];
+  const results: Rehearsed[] = [];
   for (const step of steps) {
-    stage.signal.throwIfAborted();
+    context.signal.throwIfAborted();
     const counts = await files.enter(step.file);
-    const executed = await executeStep({ stage, connection, counts }, step.statement.sql);
-    if (executed.error !== undefined) await stage.shadow.requireRoom();
+    const executed = await executeStep({ stage: context, connection, counts }, step.statement.sql);
+    if (executed.error !== undefined) await context.shadow.requireRoom();
     const outcome = judge(executed, {
       schema: reader.known,
       before,
       now: await schemaAfter(reader, executed),
     });
-    rehearsed.push(outcome);
+    results.push(outcome);
     onStep(outcome);
     if (outcome.after === undefined) break;
     files.ran(mayLeaveTraces(step.statement.sql, outcome), executed.counts);
     before = outcome.after;
   }
-  return (await reader.isRight()) ? { steps: rehearsed, end: reader.known } : undefined;
+  return (await reader.isRight()) ? { steps: results, end: reader.known } : undefined;
 }
 
 async function beginReading(

@@ -15,20 +15,20 @@ export interface ReaderPlace {
 }
 
 export class SchemaReader {
-  readonly #place: ReaderPlace;
+  readonly #options: ReaderPlace;
   #known: Schema;
   #stamps: Stamps | undefined;
 
-  private constructor(place: ReaderPlace, known: Schema, stamps: Stamps | undefined) {
-    this.#place = place;
+  private constructor(options: ReaderPlace, known: Schema, stamps: Stamps | undefined) {
+    this.#options = options;
     this.#known = known;
     this.#stamps = stamps;
   }
 
   /** Starts from the current schema. */
-  static async begin(place: ReaderPlace): Promise<SchemaReader> {
-    const stamps = stampsOf(place);
-    return new SchemaReader(place, await readAll(place), stamps);
+  static async begin(options: ReaderPlace): Promise<SchemaReader> {
+    const stamps = stampsOf(options);
+    return new SchemaReader(options, await readAll(options), stamps);
   }
 
   get known(): Schema {
@@ -37,22 +37,22 @@ export class SchemaReader {
 
   /** Returns the schema after a statement that executed `commands`. See rehearsal.ts. */
   async after(commands: readonly string[]): Promise<Schema> {
-    const { connection, database, folder, migrators } = this.#place;
-    const now = stampsOf(this.#place);
+    const { connection, database, folder, migrators } = this.#options;
+    const now = stampsOf(this.#options);
     const touched =
       folder !== undefined && this.#stamps && now
         ? touchedBy(folder, commands, { before: this.#stamps, after: now })
         : undefined;
     this.#known = touched
       ? await readTouched(connection, database, { known: this.#known, touched, migrators })
-      : await readAll(this.#place);
+      : await readAll(this.#options);
     this.#stamps = now;
     return this.#known;
   }
 
   /** Returns whether the incrementally read schema matches a full read. */
   async isRight(): Promise<boolean> {
-    return fingerprintOf(await readAll(this.#place)) === fingerprintOf(this.#known);
+    return fingerprintOf(await readAll(this.#options)) === fingerprintOf(this.#known);
   }
 }
 

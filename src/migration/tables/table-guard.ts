@@ -17,7 +17,7 @@ import { newProblems, type ChangingStep, type NewProblem } from './new-problems.
 export interface GuardedPlan {
   /** The plan to run instead of the request's. */
   readonly planned: readonly PlannedFile[];
-  readonly foresight: Foresight;
+  readonly prediction: Foresight;
   /** Messages for the user. */
   readonly notes: readonly string[];
 }
@@ -31,16 +31,16 @@ export async function foreseeGuarded(
   topology: SeveralServers | undefined,
 ): Promise<GuardedPlan> {
   const { planned, set } = request;
-  const foresight = await foreseePlan(request);
-  if (topology === undefined || foresight.kind === 'unknown') return { planned, foresight, notes: [] };
+  const prediction = await foreseePlan(request);
+  if (topology === undefined || prediction.kind === 'unknown') return { planned, prediction, notes: [] };
   const steps: ChangingStep[] = [];
   for (const [index, step] of pendingSteps(planned).entries())
-    steps.push({ step, changes: (await foresight.steps.at(index))?.changes ?? [] });
+    steps.push({ step, changes: (await prediction.steps.at(index))?.changes ?? [] });
   const problems = newProblems(steps, topology);
   const remaining = problems.filter(({ remains }) => remains);
   const refused = remaining.filter((problem) => problem.isRefused && !isAllowed(problem));
   if (refused.length > 0) {
-    await foresight.steps.finish();
+    await prediction.steps.finish();
     throw new MigrationRefused(refused.map((problem) => `${placeOf(problem)}: ${describeProblem(problem)}`));
   }
   const notes = remaining.map((problem) => `${placeOf(problem)}: warning: ${describeProblem(problem)}`);
@@ -48,8 +48,8 @@ export async function foreseeGuarded(
   const early = problems.filter(
     ({ rule, remains }) => topology === 'galera' && rule === 'unsafe-engine' && !remains,
   );
-  if (early.length === 0) return { planned, foresight, notes };
-  await foresight.steps.finish();
+  if (early.length === 0) return { planned, prediction, notes };
+  await prediction.steps.finish();
   const rewrite = rewriting(new Set(early.map(({ step }) => step.statement)));
   const rewritten = planned.map((one) => ({ ...one, file: rewrite(one.file) }));
   const files = set.files.map(
@@ -57,7 +57,7 @@ export async function foreseeGuarded(
   );
   return {
     planned: rewritten,
-    foresight: await foreseePlan({ ...request, set: { ...set, files }, planned: rewritten }),
+    prediction: await foreseePlan({ ...request, set: { ...set, files }, planned: rewritten }),
     notes: [...notes, ...early.map(earlyNote)],
   };
 }

@@ -77,9 +77,9 @@ export async function baselineDatabase(options: BaselineOptions): Promise<TakenO
   const { set, version, despiteDifferences = false } = options;
   const decide = async ({ journal }: Site): Promise<TakeOver> =>
     baseline({ set, checksums: new Map(), ...(await standing(journal)) }, options);
-  const judge = (look: SchemaLook): string[] => {
-    if (look.differences.length === 0 || despiteDifferences) return differenceNote(look);
-    throw new MigrationRefused([differenceText(version, look)]);
+  const judge = (comparison: SchemaLook): string[] => {
+    if (comparison.differences.length === 0 || despiteDifferences) return differenceNote(comparison);
+    throw new MigrationRefused([differenceText(version, comparison)]);
   };
   return count(options, { decide, judge });
 }
@@ -117,7 +117,7 @@ interface Request {
   /** Called again once the lease is held, because on Galera another node may have written in the meantime. */
   readonly decide: (site: Site) => Promise<TakeOver>;
   /** Returns notes about the schema, or throws if the schema is a blocker. */
-  readonly judge: (look: SchemaLook) => readonly string[];
+  readonly judge: (comparison: SchemaLook) => readonly string[];
 }
 
 async function count(
@@ -133,13 +133,13 @@ async function count(
     const counted = new Set([...wanted.kept, ...wanted.files.map(({ file }) => file.version)]);
     const set = await setForDatabase(site, options.set);
     const applied = set.files.filter(({ version }) => counted.has(version));
-    const look = await lookAtSchema(site, { ...options, set }, applied);
-    const said = judge(look);
+    const comparison = await lookAtSchema(site, { ...options, set }, applied);
+    const schemaNotes = judge(comparison);
     await site.journal.prepare();
     await prepareOthers(connection, database);
     const lease = await locks.takeLease();
     const { files, forgotten, notes, reason } = requireTaken(await decide(site));
-    const { others, maker } = look;
+    const { others, maker } = comparison;
     const taken = files.map((file) => (maker === undefined ? file : { by: maker, ...file }));
     const { by } = options;
     await site.journal.countAsApplied({ files: taken, forgotten, by, reason }, lease, () =>
@@ -147,7 +147,7 @@ async function count(
     );
     return {
       files: files.map(({ file }) => file.file),
-      notes: [...notes, ...look.notes, ...said],
+      notes: [...notes, ...comparison.notes, ...schemaNotes],
       reason,
       others: others.filter((object) => object !== `table ${wanted.history ?? ''}`),
     };

@@ -53,10 +53,11 @@ export async function lookAtSchema(
   // If all existing objects belong to other applications, the repeatable files' objects must not exist either.
   const repeated = taken.length === 0 ? [] : options.set.files.filter(({ kind }) => kind === 'repeatable');
   const repeatedFrom = steps.length - stepsOf(repeated.filter((file) => !taken.includes(file))).length;
-  const rehearsal = { steps: known, repeatedFrom };
-  const { differences, otherwiseMade, others } = standingAt(rehearsal, count, live);
+  const knownSteps = { steps: known, repeatedFrom };
+  const { differences, otherwiseMade, others } = standingAt(knownSteps, count, live);
   const { drift, unseen } = divideUnseen(differences, database, await readGrants(connection));
-  const fitting = drift.length === 0 ? undefined : fittingVersion(rehearsal, milestonesOf(options.set), live);
+  const fitting =
+    drift.length === 0 ? undefined : fittingVersion(knownSteps, milestonesOf(options.set), live);
   const maker = makerOf(otherwiseMade, live);
   return {
     differences: drift,
@@ -90,8 +91,8 @@ async function rehearsed(
   if (shadow === undefined) return 'there is no shadow database';
   try {
     const session = await readSession(connection);
-    const question = { shadow, connection, database, session, applied: steps, signal };
-    const found = await rehearsedHistory(question);
+    const request = { shadow, connection, database, session, applied: steps, signal };
+    const found = await rehearsedHistory(request);
     const open = found.findIndex(isOpen);
     const step = steps[open];
     return step && open < count

@@ -201,7 +201,7 @@ export class SimulatedAgent {
         if (dataNow().isFull) throw new Error('ENOSPC: no space left on device');
         if (history !== null) Object.assign(dataNow(), { history, epoch });
       },
-      copyFrom: async (member) => {
+      cloneFrom: async (member) => {
         await this.#copy(member);
         damage = undefined;
       },
