@@ -22,7 +22,7 @@ const TIMING = {
   /** Servers join one at a time. This is the longest that a member waits for its turn. */
   turn: 15_000,
   /** The interval between attempts to read the position of unreadable data. */
-  look: 1_000,
+  poll: 1_000,
 } as const;
 
 /** After this many clones without joining, the member reports a problem and backs off before each further clone. */
@@ -122,7 +122,7 @@ export class EntryDuty {
   async #readPosition(): Promise<void> {
     const { clock, server } = this.#deps;
     if (this.#position !== undefined || clock() < this.#nextReadAt) return;
-    this.#nextReadAt = clock() + TIMING.look;
+    this.#nextReadAt = clock() + TIMING.poll;
     this.#position = (await server.position()) ?? null;
     this.#isCloning = false;
   }
@@ -258,7 +258,7 @@ function standingOf(id: string, state: MemberState | undefined): Standing {
 
 /** All values are in ms. */
 const JOIN_TIMING = {
-  look: 50,
+  poll: 50,
   /** The cluster counts as gone when no member has been in it for this long. */
   vanished: 2_000,
 } as const;
@@ -276,7 +276,7 @@ async function endedInVain(
   const ended = started.catch(() => undefined).finally(() => over.abort());
   let seenAt = clock();
   while (!over.signal.aborted && clock() - seenAt < JOIN_TIMING.vanished) {
-    await sleep(JOIN_TIMING.look, over.signal);
+    await sleep(JOIN_TIMING.poll, over.signal);
     const states = await Promise.all(others.map(fetchState));
     // A member that does not respond may still be in the cluster.
     if (states.some((state) => state?.galera?.isPart !== false)) seenAt = clock();

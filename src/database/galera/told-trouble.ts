@@ -6,7 +6,7 @@ const TIMING = {
   /** The interval between the two statuses that are compared. */
   compare: 2_000,
   /** How long a problem is reported after it was seen. */
-  told: 30_000,
+  report: 30_000,
 } as const;
 
 export class ToldTrouble {
@@ -24,8 +24,8 @@ export class ToldTrouble {
     if (since < TIMING.compare && status.isConnected) return;
     const text = trouble(this.#before.status, status, since);
     // Lost quorum is backdated, so that it stops being reported as soon as quorum returns.
-    if (text !== undefined) this.#reported = { text, at: status.isConnected ? at : at - TIMING.told };
-    else if (at - (this.#reported?.at ?? 0) > TIMING.told) this.#reported = undefined;
+    if (text !== undefined) this.#reported = { text, at: status.isConnected ? at : at - TIMING.report };
+    else if (at - (this.#reported?.at ?? 0) > TIMING.report) this.#reported = undefined;
     this.#before = { status, at };
   }
 

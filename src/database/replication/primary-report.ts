@@ -11,7 +11,7 @@ import { appliedPosition } from './member-server.ts';
 const TIMING = {
   poll: 250,
   /** The interval between polls of the standby, and between position updates while the primary has the only copy. */
-  look: 1_000,
+  progress: 1_000,
   /**
    * The interval between position updates otherwise. It can be long, because the exact proof after a restart comes from
    * the standby.
@@ -57,7 +57,7 @@ export class PrimaryReport {
   /** Reports the standby's position, since the primary's own may include unacknowledged writes. */
   async #progress(lease: Lease, { session }: Running): Promise<LeaseChange> {
     const { clock } = this.#deps;
-    if (clock() - this.#polledAt < TIMING.look) return {};
+    if (clock() - this.#polledAt < TIMING.progress) return {};
     this.#polledAt = clock();
     return lease.alone ? advanced(lease, await appliedPosition(session)) : this.#standbyProgress(lease);
   }

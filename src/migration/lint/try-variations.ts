@@ -32,7 +32,7 @@ export async function tryVariations(
     const outcome = outcomes[`t${index}`] ?? '';
     const [, code, message = ''] = /^refused with (\d+): (.*)$/s.exec(outcome) ?? [];
     if (code === undefined) return { variation, outcome, isRefused: false };
-    return { variation, outcome, isRefused: true, complaint: complaintOf(Number(code), message) };
+    return { variation, outcome, isRefused: true, signature: complaintOf(Number(code), message) };
   });
 }
 

@@ -17,6 +17,7 @@ import {
   performRehearsal,
   rehearseOnce,
   type Asked,
+  type Programme,
 } from './performed-rehearsal.ts';
 import type { Rehearsal, Rehearsed, Step } from './rehearsal.ts';
 import { RehearsedSteps } from './rehearsed-steps.ts';
@@ -152,10 +153,10 @@ async function begin(request: Question, live: LiveSettings, steps: readonly Step
   const abandoned = new AbortController();
   const results = new RehearsedSteps();
   const signal = AbortSignal.any([request.signal, abandoned.signal]);
-  const programme = { fromCopy: false, settings: [], steps, told: (step: Rehearsed) => results.add(step) };
+  const program: Programme = { fromCopy: false, settings: [], steps, onStep: (step) => results.add(step) };
   const work = async (): Promise<Rehearsal> => {
     try {
-      const made = await performRehearsal({ ...request, signal }, live, programme);
+      const made = await performRehearsal({ ...request, signal }, live, program);
       await keepMade(request, live, { base: undefined, steps, made });
       return made;
     } finally {

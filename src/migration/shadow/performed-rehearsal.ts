@@ -82,7 +82,7 @@ function keyOf(
   return cacheKey([live, request.session, base, settings.map(({ hash }) => hash), hashes, times]);
 }
 
-interface Programme {
+export interface Programme {
   readonly fromCopy: boolean;
   /** Reads the whole schema after every statement. */
   readonly thorough?: true;
