@@ -267,7 +267,7 @@ test('another name of the database is refused, and everything stays as it is', a
   const before = simulation.state();
   simulation.want({ ...specOf(FIRST), database: { topology: 'single', name: 'other' } });
   await simulation.settle();
-  assert.match(simulation.condition('Ready')?.message ?? '', /Write database\.name: shop/);
+  assert.match(simulation.condition('Ready')?.message ?? '', /Set database\.name: shop/);
   assert.deepEqual(simulation.state(), before);
 });
 

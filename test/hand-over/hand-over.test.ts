@@ -164,7 +164,7 @@ describe('a service with handoff', () => {
       /sessions were lost .* ago, epoch \d+: .* slots are lost/,
     );
     const { stdout: story } = await app.must('explain', 'ann');
-    assert.match(story, /a session at notes-\d was lost, notes-\d began anew/);
+    assert.match(story, /a session at notes-\d was lost, notes-\d started without it/);
   });
 });
 

@@ -71,5 +71,5 @@ test('without permission to query the routers, the rest is still reported', asyn
     one.path.includes('/proxy/') ? refuse(response, 403, 'Forbidden') : answer(one, response),
   );
   assert.deepEqual([found.owner, found.pinned, found.whatIf?.users], [OWNER, false, undefined]);
-  assert.match(found.reason, /your rights do not allow/);
+  assert.match(found.reason, /you lack the permission/);
 });

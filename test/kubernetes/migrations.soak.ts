@@ -269,7 +269,7 @@ describe('migrations on a cluster', () => {
         spec.services.community.image = 'localhost/community/community:before';
       });
       const closed = await app.told('Stalled', 'MigrationFailed');
-      assert.match(closed, /V6__no_memo\.sql is applied and not among the migrations/);
+      assert.match(closed, /V6__no_memo\.sql is applied but no longer among the migrations/);
       await everybodyAnswers(users);
     } finally {
       await Promise.all([users.end(), payers.end()]);

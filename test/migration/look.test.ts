@@ -69,7 +69,7 @@ test('an unreadable view is reported, even though the files produce it', async (
   await using verify = startVerb(['migrate', 'verify', broken], env);
   const { code, stdout } = await verify.ended;
   assert.equal(code, 1);
-  assert.match(stdout, /^what can not be read:\n {2}view names: .*references invalid/);
+  assert.match(stdout, /^unreadable objects:\n {2}view names: .*references invalid/);
 });
 
 test('a plan with a statement that fails says what was not tried after it, and exits 1', async () => {

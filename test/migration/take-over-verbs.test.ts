@@ -201,7 +201,7 @@ test('a baseline is compared with the schema, can be changed, and leaves foreign
   const based = await migrate('baseline', '2', folder, '--reason', 'mistaken before');
   assert.match(
     based.stdout,
-    /2 migrations count as applied .*\n.*\n.*\nleft alone for good: table migrations\n/,
+    /2 migrations count as applied .*\n.*\n.*\nleft alone permanently: table migrations\n/,
   );
   assert.equal((await migrate('run', folder)).stdout, '1 migration applied, 2 had been before\n');
   await admin.query('ALTER TABLE migrations ADD file TEXT');

@@ -235,7 +235,7 @@ test('SIGTERM ends a wait at once', async () => {
   waiting.kill('SIGTERM');
   const { code, stderr } = await waiting.ended;
   assert.equal(code, 1);
-  assert.match(stderr, /ended by a signal/);
+  assert.match(stderr, /interrupted by a signal/);
 });
 
 test('SIGTERM stops a run and its statement, and the next run resumes from there', async () => {
@@ -254,7 +254,7 @@ test('SIGTERM stops a run and its statement, and the next run resumes from there
   running.kill('SIGTERM');
   const { code, stderr } = await running.ended;
   assert.equal(code, 1);
-  assert.match(stderr, /ended by a signal/);
+  assert.match(stderr, /interrupted by a signal/);
   await until(
     () => 'the statement has ended',
     async () => !(await sleeps()),

@@ -28,7 +28,7 @@ test('a file has one line, and a statement one only when it takes long or is blo
   t.mock.timers.tick(5_000);
   assert.deepEqual(lines, [
     'V1__a.sql:3: statement 2 of 3',
-    'V1__a.sql:3: blocked (a lock), try 1',
+    'V1__a.sql:3: blocked (a lock), attempt 1',
     'V1__a.sql applied in 2000 ms',
   ]);
 });
